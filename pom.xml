@@ -103,12 +103,13 @@
     <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>2.23.1</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <!-- 0.8.8 depends on a vertx-grpc that isn't published. -->
     <jetcd.version>0.8.7</jetcd.version>
     <jspecify.version>1.0.1</jspecify.version>
     <spring-boot.version>4.2.1</spring-boot.version>
     <spring-integration.version>7.2.1</spring-integration.version>
+    <!-- shedlock-spring isn't published for 7.13.0. -->
     <shedlock.version>7.12.0</shedlock.version>
     <junit.version>6.1.3</junit.version>
     <lincheck.version>3.7</lincheck.version>
@@ -266,7 +267,7 @@
         <scope>import</scope>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson</groupId>
+        <groupId>tools.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
         <type>pom</type>

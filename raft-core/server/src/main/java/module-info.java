@@ -8,10 +8,10 @@
 module io.balsa.raft.server {
   requires transitive io.balsa.raft;
   requires transitive io.balsa.raft.archive;
-  requires com.fasterxml.jackson.core;
   requires com.google.protobuf;
   requires info.picocli;
   requires org.slf4j;
+  requires tools.jackson.core;
   requires static micrometer.core;
   requires static org.jspecify;
 

@@ -68,7 +68,7 @@ final class LeadershipEvents implements SmartLifecycle {
     try {
       context.publishEvent(new OnGrantedEvent(this, leadership, leadership.role()));
     } finally {
-      var unused = leadership.ended().thenRun(() -> revoke(leadership));
+      var _ = leadership.ended().thenRun(() -> revoke(leadership));
     }
   }
 

@@ -14,9 +14,8 @@ final class RaftHealth {
    * interrupt all groups.
    */
   void onFailure(RaftServer server, Consumer<Throwable> listener) {
-    var unused =
-        server.stopped().handle((closed, cause) -> cause != null && failure.complete(cause));
-    var unusedToo = failure.thenAccept(listener);
+    var _ = server.stopped().handle((closed, cause) -> cause != null && failure.complete(cause));
+    var _ = failure.thenAccept(listener);
   }
 
   Optional<Throwable> failure() {

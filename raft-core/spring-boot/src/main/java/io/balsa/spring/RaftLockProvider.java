@@ -48,7 +48,7 @@ public class RaftLockProvider implements ExtensibleLockProvider {
             config.getName(), lock.holder, config.getLockAtMostFor(), config.getLockAtLeastFor());
     Optional<SimpleLock> granted = lock.ifGranted(request);
     if (granted.isEmpty()) {
-      var unused = request.thenCompose(isGrantedLate -> isGrantedLate ? lock.cancel() : request);
+      var _ = request.thenCompose(isGrantedLate -> isGrantedLate ? lock.cancel() : request);
     }
     return granted;
   }

@@ -84,7 +84,7 @@ final class LifecycleStarterTest {
     try (var context = start(event -> {}, failing)) {
       RaftServer server = context.getBean(RaftServer.class);
       await(() -> server.unhealthyGroups().isEmpty());
-      var unused = server.group("own").propose(Bytes.ofLong(1));
+      var _ = server.group("own").propose(Bytes.ofLong(1));
       await(() -> server.unhealthyGroups().containsKey("own"));
 
       Health health = context.getBean(HealthIndicator.class).health();

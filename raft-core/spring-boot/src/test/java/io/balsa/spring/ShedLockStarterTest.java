@@ -98,7 +98,7 @@ final class ShedLockStarterTest {
   void lockThatIsNeverReleasedEndsByTheGroupsClock() throws Exception {
     try (var context = start(Application.class)) {
       LockProvider jobs = context.getBean(LockProvider.class);
-      var unused = lock(jobs, "job").orElseThrow().extend(Duration.ofMillis(50), Duration.ZERO);
+      var _ = lock(jobs, "job").orElseThrow().extend(Duration.ofMillis(50), Duration.ZERO);
       LifecycleStarterTest.await(() -> lock(jobs, "job").isPresent());
     }
   }

@@ -3,8 +3,7 @@ package io.balsa.kv.kept;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.kept.Shelf.Parcels;
 import io.balsa.kv.proto.KeyValue;
@@ -28,12 +27,21 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.json.JsonMapper;
 
 /** An {@link Application} with an object or a map for each codec, and an encrypted archive. Its calls must not change. */
 record ObjectHost(Application application) {
   private static final Bytes ARCHIVE_KEY = Bytes.utf8("0123456789abcdef".repeat(2));
   private static final Codec OWN_MAPPER =
-      Codec.json(new ObjectMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE));
+      Codec.json(
+          JsonMapper.builderWithJackson2Defaults()
+              .changeDefaultVisibility(rules ->
+                  rules
+                      .withCreatorVisibility(Visibility.ANY)
+                      .withScalarConstructorVisibility(Visibility.ANY))
+              .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+              .build());
 
   static final SortedMap<String, Function<Path, StateMachine<Bytes>>> GROUPS =
       new TreeMap<>(

@@ -92,17 +92,17 @@ final class Additions {
       throw new IllegalArgumentException("a value has more than " + depthMax + " levels");
     }
     addVariant(since(value.getClass()), value.getClass());
-    if (value instanceof Map<?, ?> map) {
-      visit(map.keySet(), depth);
-      visit(map.values(), depth);
-    } else if (value instanceof Collection
-        || value instanceof Optional
-        || value instanceof Object[]) {
-      for (Object element : Values.elements(value)) {
-        visit(element, depth + 1);
+    switch (value) {
+      case Map<?, ?> map -> {
+        visit(map.keySet(), depth);
+        visit(map.values(), depth);
       }
-    } else {
-      visitFields(value, depth);
+      case Collection<?> _, Optional<?> _, Object[] _ -> {
+        for (Object element : Values.elements(value)) {
+          visit(element, depth + 1);
+        }
+      }
+      default -> visitFields(value, depth);
     }
   }
 

@@ -1,9 +1,9 @@
 package io.balsa.raft.objects;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.balsa.raft.model.Bytes;
 import java.io.IOException;
 import java.lang.reflect.Type;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Converts the arguments, results and saved state of a replicated object to bytes and back. Thread-safe.
@@ -26,13 +26,13 @@ public interface Codec {
 
   /**
    * Like {@link #json()}, with the modules, names and visibility rules of the application. The codec uses a copy of the
-   * mapper, which refuses unknown properties.
+   * mapper, which refuses unknown properties. The mapper's other settings determine the stored format, so keep them once there is data.
    *
    * @throws io.balsa.raft.model.InvalidConfigException if the mapper uses default typing, with which any client could
    *     make the hosts load any class
    */
   static Codec json(ObjectMapper mapper) {
-    return new JsonCodec(mapper.copy());
+    return new JsonCodec(mapper);
   }
 
   /**

@@ -50,7 +50,7 @@ final class ExceptionType {
     }
     for (Constructor<?> constructor : type.getDeclaredConstructors()) {
       if (List.of(constructor.getParameterTypes()).equals(parameters)) {
-        var unused = constructor.trySetAccessible();
+        var _ = constructor.trySetAccessible();
         creators.add(new Creator(constructor, takesMessage, takesFields));
       }
     }

@@ -4,24 +4,22 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.Nulls;
-import com.fasterxml.jackson.databind.AnnotationIntrospector;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.cfg.MapperConfig;
-import com.fasterxml.jackson.databind.introspect.Annotated;
-import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
-import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
-import com.fasterxml.jackson.databind.introspect.AnnotationIntrospectorPair;
-import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
-import com.fasterxml.jackson.databind.jsontype.NamedType;
-import com.fasterxml.jackson.databind.jsontype.TypeResolverBuilder;
-import com.fasterxml.jackson.databind.jsontype.impl.StdTypeResolverBuilder;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.AnnotationIntrospector;
+import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.introspect.Annotated;
+import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.AnnotatedMember;
+import tools.jackson.databind.introspect.AnnotationIntrospectorPair;
+import tools.jackson.databind.introspect.NopAnnotationIntrospector;
+import tools.jackson.databind.jsontype.NamedType;
 
 /**
  * Default Jackson annotations for types that have none of their own. The subtypes of a sealed interface are stored with their
@@ -29,6 +27,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonAnnotations extends NopAnnotationIntrospector {
   private static final long serialVersionUID = 1L;
+
+  private static final JsonTypeInfo.Value UNION =
+      JsonTypeInfo.Value.from(Union.class.getAnnotation(JsonTypeInfo.class));
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, include = JsonTypeInfo.As.WRAPPER_OBJECT)
+  private interface Union {}
 
   /** Returns the application's annotations with these defaults, and without {@code ignoreUnknown}. */
   @SuppressWarnings("serial") // It is never serialized.
@@ -39,6 +43,14 @@ final class JsonAnnotations extends NopAnnotationIntrospector {
           MapperConfig<?> config, Annotated place) {
         return super.findPropertyIgnoralByName(config, place).withoutIgnoreUnknown();
       }
+
+      /** Keeps Jackson's own search for permitted subclasses from naming the subtypes of a union. */
+      @Override
+      public @Nullable List<NamedType> findSubtypes(MapperConfig<?> config, Annotated type) {
+        return isUnion(type.getRawType()) && !type.hasAnnotation(JsonSubTypes.class)
+            ? _secondary.findSubtypes(config, type)
+            : super.findSubtypes(config, type);
+      }
     };
   }
 
@@ -47,17 +59,13 @@ final class JsonAnnotations extends NopAnnotationIntrospector {
   }
 
   @Override
-  public @Nullable TypeResolverBuilder<?> findTypeResolver(
-      MapperConfig<?> config, AnnotatedClass type, JavaType base) {
-    return isUnion(type.getRawType())
-        ? new StdTypeResolverBuilder()
-            .init(JsonTypeInfo.Id.NAME, null)
-            .inclusion(JsonTypeInfo.As.WRAPPER_OBJECT)
-        : null;
+  public JsonTypeInfo.@Nullable Value findPolymorphicTypeInfo(
+      MapperConfig<?> config, Annotated type) {
+    return type instanceof AnnotatedClass && isUnion(type.getRawType()) ? UNION : null;
   }
 
   @Override
-  public @Nullable List<NamedType> findSubtypes(Annotated type) {
+  public @Nullable List<NamedType> findSubtypes(MapperConfig<?> config, Annotated type) {
     return type instanceof AnnotatedClass && isUnion(type.getRawType())
         ? Arrays.stream(type.getRawType().getPermittedSubclasses())
             .map(subtype -> new NamedType(subtype, subtype.getSimpleName()))
@@ -66,7 +74,7 @@ final class JsonAnnotations extends NopAnnotationIntrospector {
   }
 
   @Override
-  public JsonInclude.Value findPropertyInclusion(Annotated property) {
+  public JsonInclude.Value findPropertyInclusion(MapperConfig<?> config, Annotated property) {
     if (!isOptional(property)) {
       return JsonInclude.Value.empty();
     }
@@ -76,7 +84,7 @@ final class JsonAnnotations extends NopAnnotationIntrospector {
   }
 
   @Override
-  public JsonSetter.Value findSetterInfo(Annotated property) {
+  public JsonSetter.Value findSetterInfo(MapperConfig<?> config, Annotated property) {
     return isOptional(property) && isContainer(property)
         ? JsonSetter.Value.forValueNulls(Nulls.AS_EMPTY)
         : JsonSetter.Value.empty();

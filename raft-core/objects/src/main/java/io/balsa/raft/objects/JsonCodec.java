@@ -1,28 +1,6 @@
 package io.balsa.raft.objects;
 
-import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
-import com.fasterxml.jackson.annotation.PropertyAccessor;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
-import com.fasterxml.jackson.databind.deser.AbstractDeserializer;
-import com.fasterxml.jackson.databind.deser.BeanDeserializer;
-import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
-import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
-import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
-import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
-import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
-import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.InvalidConfigException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -34,78 +12,54 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
+import tools.jackson.databind.deser.AbstractDeserializer;
+import tools.jackson.databind.deser.DeserializationProblemHandler;
+import tools.jackson.databind.deser.SettableBeanProperty;
+import tools.jackson.databind.deser.bean.BeanDeserializer;
+import tools.jackson.databind.deser.bean.BeanDeserializerBase;
 
 /** The default codec, which writes JSON with Jackson; see {@link Codec#json()}. */
 final class JsonCodec implements FullCodec {
-  static final JsonCodec DEFAULT = new JsonCodec(fieldMapper());
+  static final JsonCodec DEFAULT = new JsonCodec(JsonMappers.storingFields().build());
 
   private final ObjectMapper settings;
   private final ObjectMapper mapper;
   private final Map<Integer, JsonCodec> versions = new ConcurrentHashMap<>();
   private final Map<Type, JavaType> resolved = new ConcurrentHashMap<>();
 
-  /** @param settings the mapper to use. The codec reconfigures it, so the caller must not use it afterwards */
+  @FunctionalInterface
+  private interface Step<V> {
+    V run() throws IOException;
+  }
+
   JsonCodec(ObjectMapper settings) {
     this(settings, Additions.ALL);
   }
 
-  @SuppressWarnings("deprecation") // A builder can't change the factory of an existing mapper.
   private JsonCodec(ObjectMapper settings, int version) {
     this.settings = settings;
-    ObjectMapper mapper = settings.copy();
-    if (mapper.getDeserializationConfig().getDefaultTyper(null) != null) {
-      throw new InvalidConfigException(
-          "the ObjectMapper uses default typing; use sealed interfaces or @JsonSubTypes instead");
-    }
     this.mapper =
-        mapper
-            .setAnnotationIntrospectors(
-                JsonAnnotations.after(mapper.getSerializationConfig().getAnnotationIntrospector()),
-                JsonAnnotations.after(
-                    mapper.getDeserializationConfig().getAnnotationIntrospector()))
-            .clearProblemHandlers()
-            .registerModules(
-                new Jdk8Module(), new JavaTimeModule(), new JsonModule(mapper, version))
-            .enable(
-                DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
-                DeserializationFeature.FAIL_ON_INVALID_SUBTYPE,
-                DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-            .disable(
-                DeserializationFeature.ACCEPT_FLOAT_AS_INT,
-                DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE,
-                DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES,
-                DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES,
-                DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_AS_NULL,
-                DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_USING_DEFAULT_VALUE)
-            .enable(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
-            .disable(
-                SerializationFeature.FAIL_ON_EMPTY_BEANS,
-                SerializationFeature.WRITE_DATES_AS_TIMESTAMPS,
-                SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS);
-    // Relaxes Jackson's limits for texts, numbers and names with the same hash, because a state can
-    // outgrow them.
-    mapper
-        .getFactory()
-        .disable(JsonParser.Feature.AUTO_CLOSE_SOURCE)
-        .disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET)
-        .disable(JsonGenerator.Feature.AUTO_CLOSE_JSON_CONTENT)
-        .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-        .enable(JsonParser.Feature.USE_FAST_BIG_NUMBER_PARSER)
-        .setStreamReadConstraints(
-            StreamReadConstraints.builder()
-                .maxStringLength(Integer.MAX_VALUE)
-                .maxNumberLength(Integer.MAX_VALUE)
-                .maxNameLength(Integer.MAX_VALUE)
-                .build());
+        JsonMappers.strict(settings).addModule(new JsonModule(this::mapper, version)).build();
   }
 
-  /** Returns a mapper that stores fields. Getters would miss private fields, and add derived values like {@code isEmpty}. */
-  static ObjectMapper fieldMapper() {
-    return new ObjectMapper()
-        .setVisibility(PropertyAccessor.GETTER, Visibility.NONE)
-        .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
-        .setVisibility(PropertyAccessor.SETTER, Visibility.NONE)
-        .setVisibility(PropertyAccessor.FIELD, Visibility.ANY);
+  private ObjectMapper mapper() {
+    return mapper;
+  }
+
+  /** Runs a step, and turns Jackson's unchecked exception into the one that a codec declares. */
+  private static <V> V checked(Step<V> step) throws IOException {
+    try {
+      return step.run();
+    } catch (JacksonException e) {
+      throw new IOException(e.getMessage(), e);
+    }
   }
 
   /** Returns Jackson's form of a type from a cache, because resolving a generic type takes about as long as decoding a small value. */
@@ -115,12 +69,12 @@ final class JsonCodec implements FullCodec {
 
   @Override
   public Bytes encode(Object value, Type type) throws IOException {
-    return Bytes.wrap(mapper.writerFor(resolve(type)).writeValueAsBytes(value));
+    return checked(() -> Bytes.wrap(mapper.writerFor(resolve(type)).writeValueAsBytes(value)));
   }
 
   @Override
   public Object decode(Bytes bytes, Type type) throws IOException {
-    return mapper.readValue(text(bytes), resolve(type));
+    return checked(() -> mapper.readValue(text(bytes), resolve(type)));
   }
 
   private static String text(Bytes bytes) throws IOException {
@@ -141,44 +95,60 @@ final class JsonCodec implements FullCodec {
           public boolean handleUnknownProperty(
               DeserializationContext context,
               JsonParser in,
-              JsonDeserializer<?> reader,
+              ValueDeserializer<?> reader,
               Object owner,
-              String name)
-              throws IOException {
+              String name) {
             in.skipChildren();
             // Skips an unknown field only if the caller can't write its class back. That is unknown
             // for a deserializer that uses a builder, because it reports the builder's class.
             return reader instanceof BeanDeserializer && !writable.mayContain(reader.handledType());
           }
         };
-    return mapper
-        .readerFor(resolve(type))
-        .withHandler(skipper)
-        .withAttribute(TypeGraph.class, writable)
-        .readValue(text(bytes));
+    return checked(() ->
+        mapper
+            .readerFor(resolve(type))
+            .withHandler(skipper)
+            .withAttribute(TypeGraph.class, writable)
+            .readValue(text(bytes)));
   }
 
   @Override
   public Object roundTrip(Object value, Type type, Sharing sharing) throws IOException {
-    return new JsonRoundTrip(mapper, sharing).copy(value, resolve(type));
+    return checked(() -> new JsonRoundTrip(mapper, sharing).copy(value, resolve(type)));
   }
 
   @Override
   public void write(Object value, Type type, OutputStream out) throws IOException {
-    mapper.writerFor(resolve(type)).writeValue(out, value);
+    var _ =
+        checked(() -> {
+          mapper.writerFor(resolve(type)).writeValue(out, value);
+          return true;
+        });
   }
 
   @Override
   public Object read(InputStream in, Type type) throws IOException {
-    return mapper.readValue(JsonText.of(in), resolve(type));
+    return checked(() -> mapper.readValue(JsonText.of(in), resolve(type)));
   }
 
   @Override
   public void check(Type type) throws IOException {
-    DeserializationContext context =
-        ((DefaultDeserializationContext) mapper.getDeserializationContext())
-            .createDummyInstance(mapper.getDeserializationConfig());
-    check(resolve(type), "", context, new HashSet<>());
+    DeserializationContext context = mapper._deserializationContext();
+    var _ =
+        checked(() -> {
+          new Jackson2Check(context).check(resolve(type));
+          check(resolve(type), "", context, new HashSet<>());
+          return true;
+        });
+  }
+
+  private boolean storesMessage(JavaType exception) {
+    return mapper
+        ._serializationContext()
+        .introspectBeanDescription(exception)
+        .findProperties()
+        .stream()
+        .anyMatch(property -> property.getInternalName().equals("message"));
   }
 
   /** Finds the types that Jackson writes, but can't read. In a state, they might otherwise be noticed only at a snapshot. */
@@ -187,10 +157,13 @@ final class JsonCodec implements FullCodec {
     if (!seen.add(type)) {
       return;
     }
-    JsonDeserializer<?> reader = context.findRootValueDeserializer(type);
+    ValueDeserializer<?> reader = context.findRootValueDeserializer(type);
     if (type.isJavaLangObject() || reader instanceof AbstractDeserializer) {
       throw new IOException(
           path + type.toCanonical() + " has unknown subtypes; use a sealed interface");
+    }
+    if (type.isThrowable() && !storesMessage(type)) {
+      throw new IOException(path + type.toCanonical() + " would lose its message; use a record");
     }
     if (type.getContentType() != null) {
       check(type.getContentType(), path, context, seen);

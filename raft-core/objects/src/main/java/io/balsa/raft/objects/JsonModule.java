@@ -1,28 +1,6 @@
 package io.balsa.raft.objects;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.DeserializationConfig;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.KeyDeserializer;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationConfig;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
-import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
-import com.fasterxml.jackson.databind.deser.std.StdDelegatingDeserializer;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
-import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import com.fasterxml.jackson.databind.ser.std.StdDelegatingSerializer;
-import com.fasterxml.jackson.databind.type.CollectionType;
-import com.fasterxml.jackson.databind.type.MapType;
-import com.fasterxml.jackson.databind.util.StdConverter;
 import io.balsa.raft.model.Bytes;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -33,7 +11,30 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.KeyDeserializer;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.cfg.MapperBuilder;
+import tools.jackson.databind.deser.BeanDeserializerBuilder;
+import tools.jackson.databind.deser.ValueDeserializerModifier;
+import tools.jackson.databind.deser.std.StdConvertingDeserializer;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.BeanPropertyWriter;
+import tools.jackson.databind.ser.ValueSerializerModifier;
+import tools.jackson.databind.ser.std.StdConvertingSerializer;
+import tools.jackson.databind.type.CollectionType;
+import tools.jackson.databind.type.MapType;
+import tools.jackson.databind.util.StdConverter;
 
 /**
  * Makes Jackson deterministic and strict, and adds {@link Bytes} and records as keys of maps. The order of a hash table
@@ -44,18 +45,21 @@ import org.jspecify.annotations.Nullable;
 final class JsonModule extends SimpleModule {
   private static final int SORT_KEY_CHARS_MAX = 64;
 
-  private final ObjectMapper mapper;
+  private final Supplier<ObjectMapper> mapper;
   private final int version;
 
-  /** @param version fields whose {@link Since} is higher aren't written */
-  JsonModule(ObjectMapper mapper, int version) {
+  /**
+   * @param mapper the mapper that has this module, once it is built
+   * @param version fields whose {@link Since} is higher aren't written
+   */
+  JsonModule(Supplier<ObjectMapper> mapper, int version) {
     super("balsa");
     this.mapper = mapper;
     this.version = version;
     addAbstractTypeMapping(Set.class, LinkedHashSet.class);
     addSerializer(
         Bytes.class,
-        new StdDelegatingSerializer(
+        new StdConvertingSerializer(
             new StdConverter<Bytes, byte[]>() {
               @Override
               public byte[] convert(Bytes bytes) {
@@ -64,7 +68,7 @@ final class JsonModule extends SimpleModule {
             }));
     addDeserializer(
         Bytes.class,
-        new StdDelegatingDeserializer<>(
+        new StdConvertingDeserializer<>(
             new StdConverter<byte[], Bytes>() {
               @Override
               public Bytes convert(byte[] bytes) {
@@ -79,6 +83,10 @@ final class JsonModule extends SimpleModule {
   public void setupModule(SetupContext context) {
     super.setupModule(context);
     context.addKeyDeserializers((type, config, bean) -> keyReader(type));
+    // Only now have the application's modules added their introspectors and handlers.
+    MapperBuilder<?, ?> builder = (MapperBuilder<?, ?>) context.getOwner();
+    builder.annotationIntrospector(JsonAnnotations.after(builder.annotationIntrospector()));
+    builder.clearProblemHandlers();
   }
 
   private static boolean isJsonKey(JavaType type) {
@@ -91,44 +99,48 @@ final class JsonModule extends SimpleModule {
     }
     return new KeyDeserializer() {
       @Override
-      public Object deserializeKey(String key, DeserializationContext context) throws IOException {
-        return mapper.readValue(JsonText.of(key), type);
+      public Object deserializeKey(String key, DeserializationContext context) {
+        return mapper.get().readValue(JsonText.of(key), type);
       }
     };
   }
 
-  private static final class Readers extends BeanDeserializerModifier {
+  private static final class Readers extends ValueDeserializerModifier {
     /** Makes every class reject unknown properties, even if the application's mapper is set to ignore them for that class. */
     @Override
     public BeanDeserializerBuilder updateBuilder(
-        DeserializationConfig config, BeanDescription bean, BeanDeserializerBuilder builder) {
+        DeserializationConfig config,
+        BeanDescription.Supplier bean,
+        BeanDeserializerBuilder builder) {
       builder.setIgnoreUnknownProperties(false);
       return builder;
     }
 
     @Override
-    public JsonDeserializer<?> modifyCollectionDeserializer(
+    public ValueDeserializer<?> modifyCollectionDeserializer(
         DeserializationConfig config,
         CollectionType type,
-        BeanDescription bean,
-        JsonDeserializer<?> reader) {
+        BeanDescription.Supplier bean,
+        ValueDeserializer<?> reader) {
       return new JsonRoundTrip.ContainerReader(reader);
     }
 
     @Override
-    public JsonDeserializer<?> modifyMapDeserializer(
+    public ValueDeserializer<?> modifyMapDeserializer(
         DeserializationConfig config,
         MapType type,
-        BeanDescription bean,
-        JsonDeserializer<?> reader) {
+        BeanDescription.Supplier bean,
+        ValueDeserializer<?> reader) {
       return new JsonRoundTrip.ContainerReader(reader);
     }
   }
 
-  private final class Writers extends BeanSerializerModifier {
+  private final class Writers extends ValueSerializerModifier {
     @Override
     public List<BeanPropertyWriter> changeProperties(
-        SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> properties) {
+        SerializationConfig config,
+        BeanDescription.Supplier bean,
+        List<BeanPropertyWriter> properties) {
       properties.removeIf(property -> {
         Since since = property.getAnnotation(Since.class);
         return since != null && since.value() > version;
@@ -137,36 +149,41 @@ final class JsonModule extends SimpleModule {
     }
 
     @Override
-    public JsonSerializer<?> modifyKeySerializer(
-        SerializationConfig config, JavaType type, BeanDescription bean, JsonSerializer<?> writer) {
+    public ValueSerializer<?> modifyKeySerializer(
+        SerializationConfig config,
+        JavaType type,
+        BeanDescription.Supplier bean,
+        ValueSerializer<?> writer) {
       if (!isJsonKey(type)) {
         return writer;
       }
-      return new JsonSerializer<>() {
+      return new ValueSerializer<>() {
         @Override
-        public void serialize(Object key, JsonGenerator out, SerializerProvider provider)
-            throws IOException {
-          out.writeFieldName(mapper.writerFor(type).writeValueAsString(key));
+        public void serialize(Object key, JsonGenerator out, SerializationContext context) {
+          out.writeName(mapper.get().writerFor(type).writeValueAsString(key));
         }
       };
     }
 
     @Override
-    public JsonSerializer<?> modifyCollectionSerializer(
+    public ValueSerializer<?> modifyCollectionSerializer(
         SerializationConfig config,
         CollectionType type,
-        BeanDescription bean,
-        JsonSerializer<?> writer) {
+        BeanDescription.Supplier bean,
+        ValueSerializer<?> writer) {
       return sorting(type, writer);
     }
 
     @Override
-    public JsonSerializer<?> modifyMapSerializer(
-        SerializationConfig config, MapType type, BeanDescription bean, JsonSerializer<?> writer) {
+    public ValueSerializer<?> modifyMapSerializer(
+        SerializationConfig config,
+        MapType type,
+        BeanDescription.Supplier bean,
+        ValueSerializer<?> writer) {
       return sorting(type, writer);
     }
 
-    private JsonSerializer<?> sorting(JavaType type, JsonSerializer<?> writer) {
+    private ValueSerializer<?> sorting(JavaType type, ValueSerializer<?> writer) {
       if (!Values.isStandard(type.getRawClass()) || type.isTypeOrSubTypeOf(EnumSet.class)) {
         return writer;
       }
@@ -177,7 +194,7 @@ final class JsonModule extends SimpleModule {
               return sorted(container);
             }
           };
-      return new JsonRoundTrip.ContainerWriter(sorter, type, writer);
+      return new JsonRoundTrip.ContainerWriter(sorter, type, writer, null);
     }
   }
 
@@ -208,7 +225,7 @@ final class JsonModule extends SimpleModule {
     if (key instanceof String text) {
       return text;
     }
-    String json = key instanceof Number ? key.toString() : mapper.valueToTree(key).toString();
+    String json = key instanceof Number ? key.toString() : mapper.get().valueToTree(key).toString();
     return json.length() <= SORT_KEY_CHARS_MAX
         ? json
         : json.substring(0, SORT_KEY_CHARS_MAX)

@@ -1,19 +1,6 @@
 package io.balsa.raft.objects;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
-import com.fasterxml.jackson.databind.ser.std.StdDelegatingSerializer;
-import com.fasterxml.jackson.databind.util.Converter;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.lang.reflect.Modifier;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -21,11 +8,23 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.BeanProperty;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.deser.std.DelegatingDeserializer;
+import tools.jackson.databind.ser.std.StdConvertingSerializer;
+import tools.jackson.databind.util.Converter;
 
 /** Encodes and decodes a value without holding its whole encoding, or a second copy of its elements. Used once. */
-@SuppressWarnings(
-    "serial") // Jackson's extensions are Serializable, but these are never serialized.
 final class JsonRoundTrip {
   /*
    * The writer of a collection or map only writes a placeholder:
@@ -58,19 +57,14 @@ final class JsonRoundTrip {
   private boolean hasFailed;
 
   private record Deferred(
-      Object container, JsonSerializer<Object> writer, SerializerProvider provider) {}
-
-  @FunctionalInterface
-  private interface Copier {
-    Object copy() throws IOException;
-  }
+      Object container, ValueSerializer<Object> writer, SerializationContext context) {}
 
   JsonRoundTrip(ObjectMapper mapper, FullCodec.Sharing sharing) {
     this.mapper = mapper;
     this.sharing = sharing;
   }
 
-  Object copy(Object value, JavaType type) throws IOException {
+  Object copy(Object value, JavaType type) {
     return inPieces(() -> {
       byte[] json =
           mapper.writerFor(type).withAttribute(JsonRoundTrip.class, this).writeValueAsBytes(value);
@@ -85,24 +79,24 @@ final class JsonRoundTrip {
    * Copies a value in pieces, with placeholders for its collections. If that fails, copies it whole, because an application's
    * deserializer doesn't understand placeholders.
    */
-  private Object inPieces(Copier copier) throws IOException {
+  private Object inPieces(Supplier<Object> copier) {
     Map<String, Deferred> outer = deferred;
     Map<String, Deferred> own = new HashMap<>();
     deferred = ++level <= LEVELS_MAX ? own : null;
     try {
       try {
-        Object copy = copier.copy();
+        Object copy = copier.get();
         if (own.isEmpty()) {
           return copy;
         }
-      } catch (IOException | RuntimeException e) {
+      } catch (RuntimeException e) {
         hasFailed |= own.isEmpty();
         if (hasFailed) {
           throw e;
         }
       }
       deferred = null;
-      return copier.copy();
+      return copier.get();
     } finally {
       deferred = outer;
       level--;
@@ -111,8 +105,7 @@ final class JsonRoundTrip {
 
   @SuppressWarnings("unchecked") // The elements have the declared types.
   private Object copyContainer(
-      Deferred source, JsonDeserializer<?> reader, DeserializationContext context)
-      throws IOException {
+      Deferred source, ValueDeserializer<?> reader, DeserializationContext context) {
     Object original = source.container();
     Object copy = transfer(original instanceof Map ? Map.of() : List.of(), source, reader, context);
     if (copy == null || !isMutable(copy.getClass())) {
@@ -140,11 +133,10 @@ final class JsonRoundTrip {
   }
 
   private Object transfer(
-      Object part, Deferred source, JsonDeserializer<?> reader, DeserializationContext context)
-      throws IOException {
+      Object part, Deferred source, ValueDeserializer<?> reader, DeserializationContext context) {
     ByteArrayOutputStream json = new ByteArrayOutputStream();
     try (JsonGenerator out = mapper.createGenerator(json)) {
-      source.writer().serialize(part, out, source.provider());
+      source.writer().serialize(part, out, source.context());
     }
     try (JsonParser in = mapper.createParser(JsonText.of(json.toString(StandardCharsets.UTF_8)))) {
       in.nextToken();
@@ -165,56 +157,62 @@ final class JsonRoundTrip {
   }
 
   /** Converts and writes a collection or map, or its placeholder during a round trip. */
-  static final class ContainerWriter extends StdDelegatingSerializer {
-    ContainerWriter(Converter<Object, ?> converter, JavaType type, JsonSerializer<?> writer) {
-      super(converter, type, writer);
+  static final class ContainerWriter extends StdConvertingSerializer {
+    ContainerWriter(
+        Converter<Object, ?> converter,
+        JavaType type,
+        ValueSerializer<?> writer,
+        @Nullable BeanProperty property) {
+      super(converter, type, writer, property);
     }
 
     @Override
     protected ContainerWriter withDelegate(
-        Converter<Object, ?> converter, JavaType type, JsonSerializer<?> writer) {
-      return new ContainerWriter(converter, type, writer);
+        Converter<Object, ?> converter,
+        JavaType type,
+        ValueSerializer<?> writer,
+        @Nullable BeanProperty property) {
+      return new ContainerWriter(converter, type, writer, property);
     }
 
     @Override
-    public boolean isEmpty(SerializerProvider provider, Object container) {
-      return _delegateSerializer.isEmpty(provider, container);
+    public boolean isEmpty(SerializationContext context, Object container) {
+      return _delegateSerializer.isEmpty(context, container);
     }
 
     @Override
-    public void serialize(Object container, JsonGenerator out, SerializerProvider provider)
-        throws IOException {
-      if (provider.getAttribute(JsonRoundTrip.class) instanceof JsonRoundTrip trip
+    public void serialize(Object container, JsonGenerator out, SerializationContext context) {
+      if (context.getAttribute(JsonRoundTrip.class) instanceof JsonRoundTrip trip
           && trip.deferred != null) {
         Map<String, Deferred> all = trip.deferred;
         String placeholder = PLACEHOLDER + all.size();
         all.put(
             placeholder,
-            new Deferred(_converter.convert(container), _delegateSerializer, provider));
+            new Deferred(convertValue(context, container), _delegateSerializer, context));
         out.writeString(placeholder);
       } else {
-        super.serialize(container, out, provider);
+        super.serialize(container, out, context);
       }
     }
   }
 
   /** Reads a collection or map, or resolves its placeholder during a round trip. */
   static final class ContainerReader extends DelegatingDeserializer {
-    ContainerReader(JsonDeserializer<?> reader) {
+    ContainerReader(ValueDeserializer<?> reader) {
       super(reader);
     }
 
     @Override
-    protected ContainerReader newDelegatingInstance(JsonDeserializer<?> reader) {
+    protected ContainerReader newDelegatingInstance(ValueDeserializer<?> reader) {
       return new ContainerReader(reader);
     }
 
     @Override
-    public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
+    public Object deserialize(JsonParser in, DeserializationContext context) {
       if (in.hasToken(JsonToken.VALUE_STRING)
           && context.getAttribute(JsonRoundTrip.class) instanceof JsonRoundTrip trip
           && trip.deferred != null) {
-        Deferred source = trip.deferred.remove(in.getText());
+        Deferred source = trip.deferred.remove(in.getString());
         if (source != null) {
           return trip.copyContainer(source, _delegatee, context);
         }

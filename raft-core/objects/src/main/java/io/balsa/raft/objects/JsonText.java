@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 /**
  * Prepares JSON for Jackson's parser: decodes UTF-8, and replaces each escaped surrogate with the char itself. The meaning stays the same.
  *
- * <p>A string that was cut in the middle of an emoji ends with an unpaired surrogate. Jackson writes it as an escape, but only older
- * versions, such as 2.21.4, read that escape in the key of a map. Since applications choose the version, their hosts could disagree about
- * a command, or be unable to read their snapshot after an upgrade. All versions accept the char itself.
+ * <p>A string that was cut in the middle of an emoji ends with an unpaired surrogate. Jackson writes it as an escape, but not all its
+ * versions read that escape in the key of a map. Since applications choose the version, their hosts could disagree about a command, or be
+ * unable to read their snapshot after an upgrade. All versions accept the char itself.
  */
 final class JsonText extends Reader {
   private static final String ESCAPE_PREFIX = "\\u";
@@ -45,12 +45,16 @@ final class JsonText extends Reader {
     return of(StandardCharsets.UTF_8.newDecoder().decode(utf8).toString());
   }
 
-  static String of(String json) throws IOException {
+  static String of(String json) {
     if (!json.contains(ESCAPE_PREFIX)) {
       return json;
     }
     StringWriter text = new StringWriter(json.length());
-    new JsonText(new StringReader(json)).transferTo(text);
+    try {
+      new JsonText(new StringReader(json)).transferTo(text);
+    } catch (IOException e) {
+      throw new AssertionError("a string can always be read", e);
+    }
     return text.toString();
   }
 

@@ -83,7 +83,7 @@ public final class LeaderTask implements AutoCloseable {
     task.thread.start();
     node.addListener(task.listener);
     node.beforeClose(task::endAll);
-    var unused = node.stopped().whenComplete((done, failure) -> task.endAll());
+    var _ = node.stopped().whenComplete((done, failure) -> task.endAll());
     return task;
   }
 
@@ -212,7 +212,7 @@ public final class LeaderTask implements AutoCloseable {
   /** Clears an interrupt that arrived too late for the task. */
   private synchronized void end() {
     running = null;
-    var unused = Thread.interrupted();
+    var _ = Thread.interrupted();
   }
 
   private synchronized void endAll() {

@@ -1,6 +1,5 @@
 package io.balsa.raft.objects;
 
-import com.fasterxml.jackson.core.type.TypeReference;
 import io.balsa.raft.model.Bytes;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -11,6 +10,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.type.TypeReference;
 
 /** The event of a replicated map. {@code value} is empty if the key was removed. */
 record MapChange<K, V>(K key, Optional<V> value) {
@@ -44,24 +44,19 @@ record MapChange<K, V>(K key, Optional<V> value) {
    * Different keys can share a text.
    */
   static String eventKey(@Nullable Object key) {
-    if (key instanceof String
-        || key instanceof Long
-        || key instanceof Integer
-        || key instanceof UUID) {
-      return key.toString();
-    } else if (key instanceof Enum<?> constant) {
-      return constant.name();
-    } else if (key instanceof Bytes bytes) {
-      return HexFormat.of().formatHex(bytes.toByteArray());
-    } else if (key != null && key.getClass().isRecord()) {
+    return switch (key) {
+      case String _, Long _, Integer _, UUID _ -> key.toString();
+      case Enum<?> constant -> constant.name();
+      case Bytes bytes -> HexFormat.of().formatHex(bytes.toByteArray());
       // Sorts the fields' texts, and omits those that are empty or 0. The result then stays the
       // same if a release reorders or adds fields.
-      return COMPARED.get(key.getClass()).stream()
-          .map(field -> eventKey(Values.read(field, key)))
-          .filter(text -> !text.isEmpty() && !text.equals("0"))
-          .sorted()
-          .collect(Collectors.joining("/"));
-    }
-    return "";
+      case Record fields ->
+          COMPARED.get(fields.getClass()).stream()
+              .map(field -> eventKey(Values.read(field, fields)))
+              .filter(text -> !text.isEmpty() && !text.equals("0"))
+              .sorted()
+              .collect(Collectors.joining("/"));
+      case null, default -> "";
+    };
   }
 }

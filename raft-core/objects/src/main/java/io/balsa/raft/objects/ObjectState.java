@@ -115,7 +115,7 @@ final class ObjectState {
 
   /** Runs a task that changes the object and has no result. Handles a lack of memory like {@link #apply}. */
   void change(Runnable task) {
-    var unused =
+    var _ =
         apply(() -> {
           task.run();
           return true;
@@ -136,7 +136,7 @@ final class ObjectState {
       sink.writeInt(captured.finalized());
       SnapshotStreams streams = new SnapshotStreams();
       try {
-        var unused = type.requireReadable(saved, captured);
+        var _ = type.requireReadable(saved, captured);
         type.write(saved, captured.finalized(), streams.watch(sink));
       } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
         streams.rethrowFailure();

@@ -48,7 +48,7 @@ final class Operations<T> {
     for (Field constant :
         type.getFields()) { // Reports an unsuitable topic before a command needs it.
       if (constant.trySetAccessible() && Values.read(constant, type) instanceof Topic<?> topic) {
-        var unused = eventsOf(topic);
+        var _ = eventsOf(topic);
       }
     }
   }

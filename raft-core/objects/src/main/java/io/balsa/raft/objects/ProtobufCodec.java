@@ -1,16 +1,5 @@
 package io.balsa.raft.objects;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.DeserializationConfig;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.module.SimpleDeserializers;
-import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Internal;
@@ -25,11 +14,23 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DatabindException;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.module.SimpleDeserializers;
+import tools.jackson.databind.module.SimpleModule;
 
 /** The codec for protobuf messages in their binary format; see {@link Codec#protobuf()}. */
 final class ProtobufCodec implements FullCodec {
   static final ProtobufCodec INSTANCE =
-      new ProtobufCodec(new JsonCodec(JsonCodec.fieldMapper().registerModule(module())));
+      new ProtobufCodec(new JsonCodec(JsonMappers.storingFields().addModule(module()).build()));
 
   /** The deepest nesting of messages that protobuf's parser accepts. */
   private static final int DEPTH_MAX = 100;
@@ -86,22 +87,25 @@ final class ProtobufCodec implements FullCodec {
    * computation can overflow.
    */
   private static long requireEncodable(Object value) throws IOException {
-    if (value instanceof Message message) {
-      return requireEncodable(message.getAllFields().values());
-    } else if (value instanceof Collection<?> all) {
-      long size = 0;
-      for (Object element : all) {
-        size += requireEncodable(element);
+    return switch (value) {
+      case Message message -> requireEncodable(message.getAllFields().values());
+      case Collection<?> all -> {
+        long size = 0;
+        for (Object element : all) {
+          size += requireEncodable(element);
+        }
+        yield size;
       }
-      return size;
-    } else if (value instanceof String text) {
-      Bytes encoded = Bytes.utf8(text);
-      if (!encoded.toUtf8().equals(text)) {
-        throw new IOException("a string has an unpaired surrogate");
+      case String text -> {
+        Bytes encoded = Bytes.utf8(text);
+        if (!encoded.toUtf8().equals(text)) {
+          throw new IOException("a string has an unpaired surrogate");
+        }
+        yield encoded.size();
       }
-      return encoded.size();
-    }
-    return value instanceof ByteString bytes ? bytes.size() : 1;
+      case ByteString bytes -> bytes.size();
+      default -> 1;
+    };
   }
 
   @Override
@@ -178,31 +182,34 @@ final class ProtobufCodec implements FullCodec {
     SimpleModule module = new SimpleModule("balsa-protobuf");
     module.addSerializer(
         Message.class,
-        new JsonSerializer<>() {
+        new ValueSerializer<>() {
           @Override
-          public void serialize(Message message, JsonGenerator out, SerializerProvider provider)
-              throws IOException {
+          public void serialize(Message message, JsonGenerator out, SerializationContext context) {
             out.writeBinary(message.toByteArray());
           }
         });
     module.setDeserializers(
         new SimpleDeserializers() {
           @Override
-          public @Nullable JsonDeserializer<?> findBeanDeserializer(
-              JavaType type, DeserializationConfig config, BeanDescription bean) {
+          public @Nullable ValueDeserializer<?> findBeanDeserializer(
+              JavaType type, DeserializationConfig config, BeanDescription.Supplier bean) {
             return isMessage(type.getRawClass()) ? reader(type.getRawClass()) : null;
           }
         });
     return module;
   }
 
-  private static JsonDeserializer<Message> reader(Class<?> type) {
-    return new JsonDeserializer<>() {
+  private static ValueDeserializer<Message> reader(Class<?> type) {
+    return new ValueDeserializer<>() {
       @Override
-      public Message deserialize(JsonParser in, DeserializationContext context) throws IOException {
-        return known(
-            parser(type).parseFrom(in.getBinaryValue()),
-            (TypeGraph) context.getAttribute(TypeGraph.class));
+      public Message deserialize(JsonParser in, DeserializationContext context) {
+        try {
+          return known(
+              parser(type).parseFrom(in.getBinaryValue()),
+              (TypeGraph) context.getAttribute(TypeGraph.class));
+        } catch (IOException e) {
+          throw DatabindException.from(in, e.getMessage(), e);
+        }
       }
     };
   }

@@ -273,7 +273,7 @@ public final class ReplicatedObject<T> {
     CompletableFuture<V> result = send.get();
     try {
       // Lets virtual time pass in the simulator.
-      var unused = group.client().runtime().await(result, NO_TIMEOUT);
+      var _ = group.client().runtime().await(result, NO_TIMEOUT);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       if (result.cancel(

@@ -1,9 +1,6 @@
 package io.balsa.raft.objects;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.type.ResolvedRecursiveType;
-import com.fasterxml.jackson.databind.type.TypeFactory;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Internal;
@@ -14,9 +11,14 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.type.ResolvedRecursiveType;
+import tools.jackson.databind.type.TypeFactory;
 
 /** The classes that can occur in the values of some declared types. Immutable. */
 final class TypeGraph {
+  private static final TypeFactory TYPES = TypeFactory.createDefaultInstance();
+
   private final int version;
   private final Set<Class<?>> classes = new HashSet<>();
   private final Set<Descriptor> messages = new HashSet<>();
@@ -55,7 +57,7 @@ final class TypeGraph {
   }
 
   private void addType(Type declared) {
-    JavaType type = TypeFactory.defaultInstance().constructType(declared);
+    JavaType type = TYPES.constructType(declared);
     addClass(type.getRawClass());
     if (type.isArrayType()) {
       addType(type.getContentType());
@@ -84,7 +86,7 @@ final class TypeGraph {
       isOpen |=
           Modifier.isAbstract(type.getModifiers()) || type.isAnnotationPresent(JsonTypeInfo.class);
     }
-    JavaType base = TypeFactory.defaultInstance().constructType(type).getSuperClass();
+    JavaType base = TYPES.constructType(type).getSuperClass();
     for (; base != null; base = base.getSuperClass()) {
       base.getBindings().getTypeParameters().forEach(this::addType);
     }

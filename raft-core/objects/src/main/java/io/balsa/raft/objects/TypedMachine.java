@@ -75,7 +75,7 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
     if (version < 0) {
       throw new InvalidConfigException("the version must not be negative, but was " + version);
     }
-    var unused = new TypedMachine(operations, initial, version, versionOfAllCommands);
+    var _ = new TypedMachine(operations, initial, version, versionOfAllCommands);
     return directory -> new TypedMachine(operations, initial, version, versionOfAllCommands);
   }
 

@@ -89,38 +89,34 @@ final class ValueDigest {
   }
 
   private long of(@Nullable Object value, int depth) {
-    if (value == null) {
-      return NULL;
-    } else if (value instanceof String text) {
-      return ofText(text);
-    } else if (value instanceof Long
-        || value instanceof Integer
-        || value instanceof Short
-        || value instanceof Byte) {
-      return Digests.combine(0, ((Number) value).longValue());
-    } else if (value instanceof Boolean flag) {
-      return ofText(flag.toString());
-    } else if (value instanceof Enum<?> constant) {
-      return OF_CONSTANTS.get(constant.getDeclaringClass())[constant.ordinal()];
-    } else if (depth > Values.DEPTH_MAX) {
-      throw new IllegalArgumentException("a value has more than " + Values.DEPTH_MAX + " levels");
-    } else if (value instanceof Optional<?> optional) {
-      return of(optional.orElse(null), depth + 1);
-    } else if (value instanceof Record) {
-      return ofFields(value, depth + 1);
-    } else if (value instanceof Map<?, ?> map) {
-      long sum = 0;
-      for (Map.Entry<?, ?> entry : map.entrySet()) {
-        sum += Digests.combine(of(entry.getKey(), depth + 1), of(entry.getValue(), depth + 1));
-      }
-      return sum;
-    } else if (value instanceof Collection<?> all) {
-      return ofElements(
-          all, areListsOrdered && (all instanceof List || all instanceof Deque), depth + 1);
+    return switch (value) {
+      case null -> NULL;
+      case String text -> ofText(text);
+      case Long _, Integer _, Short _, Byte _ -> Digests.combine(0, ((Number) value).longValue());
+      case Boolean flag -> ofText(flag.toString());
+      case Enum<?> constant -> OF_CONSTANTS.get(constant.getDeclaringClass())[constant.ordinal()];
+      case Object _ when depth > Values.DEPTH_MAX ->
+          throw new IllegalArgumentException(
+              "a value has more than " + Values.DEPTH_MAX + " levels");
+      case Optional<?> optional -> of(optional.orElse(null), depth + 1);
+      case Record _ -> ofFields(value, depth + 1);
+      case Map<?, ?> map -> ofEntries(map, depth + 1);
+      case Collection<?> all ->
+          ofElements(
+              all, areListsOrdered && (all instanceof List || all instanceof Deque), depth + 1);
+      default ->
+          StoredField.isOpaque(value.getClass())
+              ? ofOpaque(value, depth + 1)
+              : ofFields(value, depth + 1);
+    };
+  }
+
+  private long ofEntries(Map<?, ?> map, int depth) {
+    long sum = 0;
+    for (Map.Entry<?, ?> entry : map.entrySet()) {
+      sum += Digests.combine(of(entry.getKey(), depth), of(entry.getValue(), depth));
     }
-    return StoredField.isOpaque(value.getClass())
-        ? ofOpaque(value, depth + 1)
-        : ofFields(value, depth + 1);
+    return sum;
   }
 
   private long ofElements(Collection<?> all, boolean isOrdered, int depth) {
@@ -161,28 +157,28 @@ final class ValueDigest {
   }
 
   private long ofOpaque(Object value, int depth) {
-    if (value instanceof Double || value instanceof Float) {
-      return Digests.combine(1, Double.doubleToLongBits(((Number) value).doubleValue()));
-    } else if (value instanceof Instant time) {
-      return Digests.combine(time.getEpochSecond(), time.getNano());
-    } else if (value instanceof Date date) {
-      return of(date.getTime(), depth);
-    } else if (value instanceof Bytes bytes) {
-      return Digests.of(bytes);
-    } else if (value instanceof byte[] bytes) {
-      return Digests.of(Bytes.wrap(bytes));
-    } else if (value instanceof Message message) {
-      return ofMessage(message, depth);
-    } else if (value.getClass().isArray()) {
-      long sum = 0;
-      for (int i = 0; i < Array.getLength(value); i++) {
-        sum += Digests.combine(i, of(Array.get(value, i), depth));
-      }
-      return sum;
+    return switch (value) {
+      case Double _, Float _ ->
+          Digests.combine(1, Double.doubleToLongBits(((Number) value).doubleValue()));
+      case Instant time -> Digests.combine(time.getEpochSecond(), time.getNano());
+      case Date date -> of(date.getTime(), depth);
+      case Bytes bytes -> Digests.of(bytes);
+      case byte[] bytes -> Digests.of(Bytes.wrap(bytes));
+      case Message message -> ofMessage(message, depth);
+      case Object array when array.getClass().isArray() -> ofArray(array, depth);
+      default ->
+          PRINTABLE.stream().anyMatch(type -> type.isInstance(value))
+              ? ofText(value.toString())
+              : OPAQUE;
+    };
+  }
+
+  private long ofArray(Object array, int depth) {
+    long sum = 0;
+    for (int i = 0; i < Array.getLength(array); i++) {
+      sum += Digests.combine(i, of(Array.get(array, i), depth));
     }
-    return PRINTABLE.stream().anyMatch(type -> type.isInstance(value))
-        ? ofText(value.toString())
-        : OPAQUE;
+    return sum;
   }
 
   private long ofMessage(Message message, int depth) {
@@ -200,9 +196,10 @@ final class ValueDigest {
   }
 
   private static Object withoutProtobufTypes(Object part) {
-    if (part instanceof ByteString bytes) {
-      return Digests.of(Envelopes.bytes(bytes));
-    }
-    return part instanceof EnumValueDescriptor constant ? constant.getNumber() : part;
+    return switch (part) {
+      case ByteString bytes -> Digests.of(Envelopes.bytes(bytes));
+      case EnumValueDescriptor constant -> constant.getNumber();
+      default -> part;
+    };
   }
 }

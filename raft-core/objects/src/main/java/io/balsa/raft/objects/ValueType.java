@@ -182,7 +182,7 @@ final class ValueType {
    */
   void write(Object state, int version, OutputStream out) {
     requireStorable(state, version);
-    var unused =
+    var _ =
         attempt(
             "encoded",
             () -> {

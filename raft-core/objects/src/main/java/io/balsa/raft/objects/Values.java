@@ -45,7 +45,7 @@ record Values(boolean isState, int version) {
       Pattern.compile(
           "java\\.|kotlin\\.collections\\.|com\\.google\\.(protobuf\\.|common\\.collect\\.\\w*Immutable)");
 
-  /** The deepest nesting of any value, which is Jackson's limit. */
+  /** The deepest nesting of any value. */
   static final int DEPTH_MAX = 1_000;
 
   Values asOf(int former) {
@@ -120,14 +120,12 @@ record Values(boolean isState, int version) {
   }
 
   private static @Nullable Comparator<?> comparator(Collection<?> all) {
-    if (all instanceof SortedSet<?> set) {
-      return set.comparator();
-    } else if (all instanceof PriorityQueue<?> queue) {
-      return queue.comparator();
-    } else if (all instanceof PriorityBlockingQueue<?> queue) {
-      return queue.comparator();
-    }
-    return isSorted(all) ? all.spliterator().getComparator() : null;
+    return switch (all) {
+      case SortedSet<?> set -> set.comparator();
+      case PriorityQueue<?> queue -> queue.comparator();
+      case PriorityBlockingQueue<?> queue -> queue.comparator();
+      default -> isSorted(all) ? all.spliterator().getComparator() : null;
+    };
   }
 
   private static int capacity(Collection<?> all) {
@@ -186,12 +184,11 @@ record Values(boolean isState, int version) {
 
   /** Returns the elements of a collection, an {@code Optional} or an array. */
   static Collection<?> elements(Object container) {
-    if (container instanceof Collection<?> all) {
-      return all;
-    }
-    return container instanceof Optional<?> optional
-        ? optional.stream().toList()
-        : Arrays.asList((Object[]) container);
+    return switch (container) {
+      case Collection<?> all -> all;
+      case Optional<?> optional -> optional.stream().toList();
+      default -> Arrays.asList((Object[]) container);
+    };
   }
 
   static Field fieldOf(Enum<?> constant) {

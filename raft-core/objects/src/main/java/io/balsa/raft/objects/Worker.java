@@ -131,7 +131,7 @@ final class Worker<T, J> implements Subscription {
   private synchronized void leave() {
     thread = null;
     hasJob = false;
-    var unused = Thread.interrupted();
+    var _ = Thread.interrupted();
   }
 
   private synchronized void report(WorkerSession own, Exception failure) {
@@ -178,7 +178,7 @@ final class Worker<T, J> implements Subscription {
     }
     reports.close();
     end(ending);
-    var unused = lane.shutdown().thenRun(() -> ended.complete(null));
+    var _ = lane.shutdown().thenRun(() -> ended.complete(null));
   }
 
   /** Returns a future that completes when the worker is stopped, and its task has returned. */

@@ -25,12 +25,12 @@ final class WorkerSession {
 
   /** Runs a task once the session is open, or can't be opened. */
   void whenOpened(Runnable task) {
-    var unused = opening.whenComplete((open, failure) -> task.run());
+    var _ = opening.whenComplete((open, failure) -> task.run());
   }
 
   /** Runs a task when the session has expired, or is suspended and may expire at any moment. */
   void whenLost(Runnable task) {
-    var unused =
+    var _ =
         opening.thenAccept(open ->
             open.onEvent(event -> {
               if (event != SessionEvent.RESUMED) {
@@ -59,7 +59,7 @@ final class WorkerSession {
   CompletableFuture<Bytes> query(Encoded call) {
     CompletableFuture<Bytes> answer =
         group.query(ReadMode.LINEARIZABLE, call.bytes(), ReplicatedObject.NO_TIMEOUT);
-    var unused =
+    var _ =
         CompletableFuture.anyOf(answer, ended)
             .thenRun(() -> {
               if (!answer.isDone()) {
@@ -79,7 +79,7 @@ final class WorkerSession {
   void end() {
     isEnding = true;
     opening.cancel(false);
-    var unused = opening.thenCompose(RaftSession::close);
+    var _ = opening.thenCompose(RaftSession::close);
     ended.complete(null);
   }
 }

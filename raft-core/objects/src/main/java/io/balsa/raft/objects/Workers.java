@@ -32,7 +32,7 @@ final class Workers {
 
   Subscription add(Worker<?, ?> worker) {
     workers.add(worker);
-    var unused = worker.ended().thenRun(() -> workers.remove(worker));
+    var _ = worker.ended().thenRun(() -> workers.remove(worker));
 
     if (isClosing) {
       worker.stop();

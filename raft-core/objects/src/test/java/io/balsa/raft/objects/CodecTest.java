@@ -5,14 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
-import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
-import com.fasterxml.jackson.databind.jsontype.impl.LaissezFaireSubTypeValidator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Field;
 import com.google.protobuf.FieldMask;
@@ -62,6 +54,15 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 
 /** Tests that a codec either encodes a value without loss, or refuses it. */
 @SuppressWarnings("ArrayRecordComponent") // Applications have such records.
@@ -181,10 +182,13 @@ final class CodecTest {
   @Test
   void privateFieldsAreStoredOrRefused() {
     assertThat(json(Account.class).copy(account(5)).balance).isEqualTo(5);
-    ObjectMapper getters = new ObjectMapper();
-    getters
-        .configOverride(Account.class)
-        .setIgnorals(JsonIgnoreProperties.Value.forIgnoredProperties("kind"));
+    ObjectMapper getters =
+        JsonMapper.builder()
+            .withConfigOverride(
+                Account.class,
+                account ->
+                    account.setIgnorals(JsonIgnoreProperties.Value.forIgnoredProperties("kind")))
+            .build();
     assertThatThrownBy(() -> type(Codec.json(getters), Account.class).encode(account(5)))
         .hasMessageContaining("can't be stored whole, because the codec changes Account.balance");
   }
@@ -293,11 +297,10 @@ final class CodecTest {
     snapshot(new Bag(FieldMask.newBuilder().addPaths("a").build().getPathsList()));
   }
 
-  static final class ViaTree extends JsonDeserializer<List<String>> {
+  static final class ViaTree extends ValueDeserializer<List<String>> {
     @Override
-    public List<String> deserialize(JsonParser in, DeserializationContext context)
-        throws IOException {
-      return List.of(context.readTree(in).get(0).asText());
+    public List<String> deserialize(JsonParser in, DeserializationContext context) {
+      return List.of(context.readTree(in).get(0).asString());
     }
   }
 
@@ -326,7 +329,7 @@ final class CodecTest {
     }
   }
 
-  /** Jackson 2.23.1 writes a lone surrogate in a name as an escape, which its own parsers refuse. */
+  /** Jackson writes a lone surrogate in a name as an escape, which its own parsers may refuse. */
   @Test
   void everyStringCanBeAKey() {
     assertCopied(Codec.json(), new Mapped(Map.of("\ud800", 1, "a\udc00", 2, "ä😀", 3)));
@@ -370,13 +373,19 @@ final class CodecTest {
     }
   }
 
+  @SuppressWarnings("serial")
+  static final class Failure extends Exception {}
+
   @Test
   void unreadableTypesAreRefusedBeforeTheirFirstValue() {
-    for (Class<?> type : List.of(Object.class, Open.class, Keyed.class, Frozen.class)) {
+    for (Class<?> type :
+        List.of(Object.class, Open.class, Keyed.class, Frozen.class, Failure.class)) {
       assertThatThrownBy(() -> json(type)).isInstanceOf(InvalidConfigException.class);
     }
     ObjectMapper typing =
-        new ObjectMapper().activateDefaultTyping(LaissezFaireSubTypeValidator.instance);
+        JsonMapper.builder()
+            .activateDefaultTyping(BasicPolymorphicTypeValidator.builder().build())
+            .build();
     assertThatThrownBy(() -> Codec.json(typing)).hasMessageContaining("default typing");
   }
 
@@ -415,9 +424,10 @@ final class CodecTest {
   @Test
   void olderTypeReadsAValueUnlessItWouldDropAField() {
     ObjectMapper lenient =
-        new ObjectMapper()
+        JsonMapper.builder()
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
+            .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+            .build();
     for (Codec codec : List.of(Codec.json(), Codec.json(lenient), Codec.protobuf())) {
       ValueType older = type(codec, Old.class);
       ValueType newer = type(codec, New.class);

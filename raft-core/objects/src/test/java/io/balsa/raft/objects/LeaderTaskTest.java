@@ -125,7 +125,7 @@ final class LeaderTaskTest {
             LeaderTask.whileLeader(
                 group.leader(),
                 term -> {
-                  var unused = group.moveLeader();
+                  var _ = group.moveLeader();
                   throw new ReadFailedException(RejectReason.LEADER_CHANGED);
                 })) {
       assertThat(task).isNotNull();
@@ -164,7 +164,7 @@ final class LeaderTaskTest {
               firstEvent.completeExceptionally(e);
             }
           });
-      var unused = record(group.node(0));
+      var _ = record(group.node(0));
       assertThat(next()).isEqualTo("n0 begins");
     }
     assertThat(firstEvent).isCompletedWithValue("n0 ends");

@@ -39,7 +39,7 @@ final class MemoryGroup<R> implements AutoCloseable {
               .start()
               .bootstrap());
     }
-    var unused = leader();
+    var _ = leader();
   }
 
   RaftNode<R> node(int i) {

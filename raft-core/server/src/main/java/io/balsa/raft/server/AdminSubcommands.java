@@ -3,7 +3,6 @@ package io.balsa.raft.server;
 import static picocli.CommandLine.ScopeType.INHERIT;
 
 import io.balsa.raft.spi.Transport.Network;
-import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -93,8 +92,7 @@ final class AdminSubcommands {
   }
 
   @Command(name = "status", description = "Shows the hosts, the groups, and what is pending.")
-  int status(@Option(names = "--json", description = "Prints one line of JSON.") boolean isJson)
-      throws IOException {
+  int status(@Option(names = "--json", description = "Prints one line of JSON.") boolean isJson) {
     try (RaftClient client = connect()) {
       ClusterStatus status = client.admin().status();
       out.println(isJson ? StatusJson.of(status) : status.toString());

@@ -1,14 +1,14 @@
 package io.balsa.raft.server;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership.Versions;
-import java.io.IOException;
 import java.io.StringWriter;
 import java.time.Instant;
 import java.util.List;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonWriteFeature;
 
 /** Formats a {@link ClusterStatus} as one line of JSON. The field names are those of the accessors. */
 final class StatusJson {
@@ -22,26 +22,26 @@ final class StatusJson {
     this.json = json;
   }
 
-  static String of(ClusterStatus status) throws IOException {
+  static String of(ClusterStatus status) {
     StringWriter text = new StringWriter();
-    try (JsonGenerator json = FACTORY.createGenerator(text)) {
+    try (JsonGenerator json = FACTORY.createGenerator(ObjectWriteContext.empty(), text)) {
       new StatusJson(json).writeCluster(status);
     }
     return text.toString();
   }
 
-  private void writeCluster(ClusterStatus status) throws IOException {
+  private void writeCluster(ClusterStatus status) {
     json.writeStartObject();
-    json.writeStringField("cluster", HostIdentity.format(status.cluster()));
-    json.writeNumberField("replicas", status.replicas());
-    json.writeBooleanField("isReady", status.isReady());
+    json.writeStringProperty("cluster", HostIdentity.format(status.cluster()));
+    json.writeNumberProperty("replicas", status.replicas());
+    json.writeBooleanProperty("isReady", status.isReady());
     writeStrings("pending", status.pending());
-    json.writeArrayFieldStart("hosts");
+    json.writeArrayPropertyStart("hosts");
     for (ClusterStatus.Host host : status.hosts()) {
       writeHost(host);
     }
     json.writeEndArray();
-    json.writeArrayFieldStart("groups");
+    json.writeArrayPropertyStart("groups");
     for (ClusterStatus.Group group : status.groups()) {
       writeGroup(group);
     }
@@ -49,45 +49,45 @@ final class StatusJson {
     json.writeEndObject();
   }
 
-  private void writeHost(ClusterStatus.Host host) throws IOException {
+  private void writeHost(ClusterStatus.Host host) {
     json.writeStartObject();
-    json.writeStringField("name", host.name());
-    json.writeStringField("endpoint", host.endpoint());
-    json.writeStringField("zone", host.zone().orElse(null));
-    json.writeBooleanField("answers", host.answers());
-    json.writeBooleanField("isWitness", host.isWitness());
-    json.writeBooleanField("isLeaving", host.isLeaving());
-    json.writeBooleanField("isDrained", host.isDrained());
+    json.writeStringProperty("name", host.name());
+    json.writeStringProperty("endpoint", host.endpoint());
+    json.writeStringProperty("zone", host.zone().orElse(null));
+    json.writeBooleanProperty("answers", host.answers());
+    json.writeBooleanProperty("isWitness", host.isWitness());
+    json.writeBooleanProperty("isLeaving", host.isLeaving());
+    json.writeBooleanProperty("isDrained", host.isDrained());
     json.writeEndObject();
   }
 
-  private void writeGroup(ClusterStatus.Group group) throws IOException {
+  private void writeGroup(ClusterStatus.Group group) {
     json.writeStartObject();
-    json.writeStringField("name", group.name());
+    json.writeStringProperty("name", group.name());
     writeStrings("places", group.places());
     writeStrings("ready", group.ready());
-    json.writeStringField("leader", group.leader().orElse(null));
-    json.writeStringField("deletedAt", group.deletedAt().map(Instant::toString).orElse(null));
+    json.writeStringProperty("leader", group.leader().orElse(null));
+    json.writeStringProperty("deletedAt", group.deletedAt().map(Instant::toString).orElse(null));
     writeVersions(group.versions());
-    json.writeStringField("pinnedLeader", group.pinnedLeader().orElse(null));
-    json.writeStringField("health", group.health().name());
+    json.writeStringProperty("pinnedLeader", group.pinnedLeader().orElse(null));
+    json.writeStringProperty("health", group.health().name());
     writeStrings("problems", group.problems());
     json.writeEndObject();
   }
 
-  private void writeVersions(Versions versions) throws IOException {
-    json.writeObjectFieldStart("versions");
-    json.writeNumberField("finalized", versions.finalized());
-    json.writeObjectFieldStart("members");
+  private void writeVersions(Versions versions) {
+    json.writeObjectPropertyStart("versions");
+    json.writeNumberProperty("finalized", versions.finalized());
+    json.writeObjectPropertyStart("members");
     for (var member : versions.members().entrySet()) {
-      json.writeNumberField(member.getKey().value(), member.getValue());
+      json.writeNumberProperty(member.getKey().value(), member.getValue());
     }
     json.writeEndObject();
     json.writeEndObject();
   }
 
-  private void writeStrings(String field, List<String> values) throws IOException {
-    json.writeArrayFieldStart(field);
+  private void writeStrings(String field, List<String> values) {
+    json.writeArrayPropertyStart(field);
     for (String value : values) {
       json.writeString(value);
     }

@@ -1,0 +1,4 @@
+@NullMarked
+package com.fasterxml.jackson.databind.annotation;
+
+import org.jspecify.annotations.NullMarked;
