@@ -1,5 +1,6 @@
 package io.balsa.spring;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -87,7 +88,7 @@ final class LifecycleStarterTest {
       var _ = server.group("own").propose(Bytes.ofLong(1));
       await(() -> server.unhealthyGroups().containsKey("own"));
 
-      Health health = context.getBean(HealthIndicator.class).health();
+      Health health = requireNonNull(context.getBean(HealthIndicator.class).health());
       assertThat(health.getStatus()).isEqualTo(Status.UP);
       assertThat(health.getDetails().toString()).contains("its replica of own has stopped");
       assertThat(context.getBean(ApplicationAvailability.class).getLivenessState())

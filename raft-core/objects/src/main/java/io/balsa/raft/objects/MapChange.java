@@ -45,7 +45,7 @@ record MapChange<K, V>(K key, Optional<V> value) {
    */
   static String eventKey(@Nullable Object key) {
     return switch (key) {
-      case String _, Long _, Integer _, UUID _ -> key.toString();
+      case String _, Long _, Integer _, UUID _ -> String.valueOf(key);
       case Enum<?> constant -> constant.name();
       case Bytes bytes -> HexFormat.of().formatHex(bytes.toByteArray());
       // Sorts the fields' texts, and omits those that are empty or 0. The result then stays the

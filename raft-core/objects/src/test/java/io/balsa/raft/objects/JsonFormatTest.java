@@ -64,7 +64,7 @@ final class JsonFormatTest {
       Color color, Map<Color, Integer> byColor, Optional<Shape> shape, Optional<String> none) {}
 
   static final class Name {
-    @JsonValue private final String text;
+    @JsonValue final String text;
 
     private Name(String text) {
       this.text = text;
@@ -72,8 +72,8 @@ final class JsonFormatTest {
   }
 
   static final class Page {
-    private final int visits;
-    private final Name author;
+    final int visits;
+    final Name author;
     private final String url;
 
     private Page() {
