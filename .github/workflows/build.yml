@@ -17,6 +17,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          fetch-depth: 0 # .ci/lint needs the history
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
