@@ -793,6 +793,7 @@
             <version>5.1.14</version>
             <configuration>
               <protoc>${protoc.version}</protoc>
+              <outputDirectory>${project.build.directory}/generated-sources/proto</outputDirectory>
             </configuration>
             <executions>
               <execution>
@@ -862,7 +863,7 @@
     </profile>
 
     <!--
-      Builds everything that Maven Central needs, in target/bundle; see docs/internals/releasing.md. Only modules with
+      With the phase "deploy", builds the bundle for Maven Central; see docs/internals/releasing.md. Only modules with
       publishing.skip=false take part.
     -->
     <profile>
@@ -895,64 +896,24 @@
             </executions>
           </plugin>
           <!--
-            Runs in the last phase. Must come before the plugins that kvstore configures for releases:
-            otherwise, Maven would create the class archive of kvstore's distribution before it copies the distribution's files.
+            Must come before the plugins that kvstore configures for releases: otherwise, Maven would create the class archive of
+            kvstore's distribution before it copies the distribution's files.
           -->
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-resources-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>bundle</id>
-                <phase>verify</phase>
-                <goals>
-                  <goal>copy-resources</goal>
-                </goals>
-                <configuration>
-                  <skip>${publishing.skip}</skip>
-                  <outputDirectory>${maven.multiModuleProjectDirectory}/target/bundle/io/balsa/${project.artifactId}/${project.version}</outputDirectory>
-                  <resources>
-                    <resource>
-                      <directory>${project.build.directory}/flattened</directory>
-                    </resource>
-                    <resource>
-                      <directory>${project.build.directory}</directory>
-                      <includes>
-                        <include>${project.build.finalName}*.jar</include>
-                        <include>${project.build.finalName}*.json</include>
-                      </includes>
-                    </resource>
-                  </resources>
-                </configuration>
-              </execution>
-            </executions>
           </plugin>
-          <!-- Maven Central needs the checksums of each file. Must come after the plugin that copies the files. -->
+          <!-- A maintainer uploads the bundle, after the release's other files have been built and compared. -->
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-antrun-plugin</artifactId>
-            <version>3.2.0</version>
-            <executions>
-              <execution>
-                <id>bundle-checksums</id>
-                <phase>verify</phase>
-                <goals>
-                  <goal>run</goal>
-                </goals>
-                <configuration>
-                  <skip>${publishing.skip}</skip>
-                  <target>
-                    <fileset id="published" dir="${maven.multiModuleProjectDirectory}/target/bundle/io/balsa/${project.artifactId}/${project.version}" excludes="*.md5,*.sha1" />
-                    <checksum algorithm="MD5" fileext=".md5" forceoverwrite="true">
-                      <fileset refid="published" />
-                    </checksum>
-                    <checksum algorithm="SHA-1" fileext=".sha1" forceoverwrite="true">
-                      <fileset refid="published" />
-                    </checksum>
-                  </target>
-                </configuration>
-              </execution>
-            </executions>
+            <groupId>org.sonatype.central</groupId>
+            <artifactId>central-publishing-maven-plugin</artifactId>
+            <version>0.12.0</version>
+            <extensions>true</extensions>
+            <configuration>
+              <skipPublishing>${publishing.skip}</skipPublishing>
+              <skipUpload>true</skipUpload>
+              <checksums>required</checksums>
+            </configuration>
           </plugin>
           <!-- The published POMs contain neither the parent nor its dependency management. -->
           <plugin>
