@@ -88,7 +88,7 @@ final class ApplicationCalls {
     while (true) {
       WatchQueue events = client.watchQueue(create);
       try {
-        var unused = events.poll(Duration.ZERO);
+        var _ = events.poll(Duration.ZERO);
         return events;
       } catch (StatusRuntimeException e) {
         if (!StoreErrors.isUnavailable(e)) {

@@ -157,7 +157,7 @@ final class MemberTraining {
     Flags parsed = Flags.parse(flags, new TreeMap<>());
     ServerConfig config = ServerConfig.of(parsed);
     // Run the code for the warnings too, because the real program logs them at each start.
-    var unused = List.of(parsed.withoutEffect(), parsed.warnings(), config.warnings());
+    var _ = List.of(parsed.withoutEffect(), parsed.warnings(), config.warnings());
     return KvServer.start(config);
   }
 

@@ -60,7 +60,7 @@ final class MemberRequest extends PendingProposal<Membership> {
       CompletableFuture<Void> pause = new CompletableFuture<>();
       group.runtime().lane("balsa-member").schedule(PAUSE, () -> pause.complete(null));
       // Also waits for the node to stop, because the timer of a stopped node may never fire.
-      var unused =
+      var _ =
           CompletableFuture.anyOf(pause, group.stopped()).whenComplete((done, e) -> sendAgain(e));
     } else {
       super.onRejected(reason, leader);

@@ -173,7 +173,7 @@ public final class RaftNode<R> implements AutoCloseable {
     } else {
       Runnable giveUp = () -> pending.complete(new Outcome.Unknown<>());
       RaftRuntime.Timer timeout = driver.versionGate().hold(command, version, pending, giveUp);
-      var unused = pending.whenComplete((outcome, failure) -> timeout.cancel());
+      var _ = pending.whenComplete((outcome, failure) -> timeout.cancel());
     }
     return pending;
   }
@@ -587,7 +587,7 @@ public final class RaftNode<R> implements AutoCloseable {
    */
   public void leave() {
     NodeId self = status().self();
-    var unused =
+    var _ =
         MembershipChange.removing(status().membershipId(), status().membership(), self); // checks
     if (status().participation() != Participation.REMOVED) {
       requireMajority();
@@ -606,7 +606,7 @@ public final class RaftNode<R> implements AutoCloseable {
 
   private void requireMajority() {
     try {
-      var unused = awaitLeader(driver.electionTimeout().multipliedBy(ELECTIONS));
+      var _ = awaitLeader(driver.electionTimeout().multipliedBy(ELECTIONS));
       driver.runtime().join(readBarrier());
     } catch (CompletionException | IllegalStateException e) {
       if (e.getCause() instanceof NodeStoppedException) {

@@ -28,7 +28,7 @@ final class Membership {
 
   /** Waits for a healthy member and connects to it. Chooses {@code avoided} only if no other member is healthy. */
   static StoreClient connect(Cluster cluster, ClusterMember avoided) {
-    var unused =
+    var _ =
         Await.holds(TIMEOUT, () -> cluster.members().stream().anyMatch(ClusterMember::isHealthy));
     return cluster.members().stream()
         .filter(ClusterMember::isHealthy)

@@ -78,7 +78,7 @@ final class StateFile implements AutoCloseable {
 
   /** Locks the directory of an existing cluster. */
   static StateFile lockExisting(Path dir) {
-    var unused = read(dir);
+    var _ = read(dir);
     return new StateFile(dir, List.of());
   }
 

@@ -135,7 +135,7 @@ class CommandLinesTest {
   }
 
   private static void parseFlags(List<String> args) {
-    var unused = Flags.parse(args, new TreeMap<>());
+    var _ = Flags.parse(args, new TreeMap<>());
   }
 
   private static CommandLine balsactl(String command) {

@@ -77,7 +77,7 @@ final class GuideFragments {
   }
 
   void writeInOrder(AsyncMap map) {
-    var unused = map.put("mode", "draining");
+    var _ = map.put("mode", "draining");
     map.put("mode", "stopped").join(); // the value is "stopped", and stays so
   }
 

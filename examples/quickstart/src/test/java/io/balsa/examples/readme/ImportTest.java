@@ -109,7 +109,7 @@ class ImportTest {
   private static Accounts usedAccounts(Path scratch) {
     Accounts accounts = new Accounts(scratch);
     accounts.load(db -> db.put(Bytes.utf8("ann"), Bytes.ofLong(5)));
-    var unused = accounts.apply(new EntryId(1, 1), Bytes.utf8("ann"));
+    var _ = accounts.apply(new EntryId(1, 1), Bytes.utf8("ann"));
     return accounts;
   }
 

@@ -48,7 +48,7 @@ abstract class LocksExample {
             myAddress,
             leadership -> {
               scheduler.start(leadership.token());
-              var unused = leadership.lost().thenRun(scheduler::stop);
+              var _ = leadership.lost().thenRun(scheduler::stop);
             });
     Optional<String> address = locks.leader("scheduler").join();
     // example:end

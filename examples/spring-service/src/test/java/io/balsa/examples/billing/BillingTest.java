@@ -117,7 +117,7 @@ final class BillingTest {
   }
 
   private static void chargeForever(Billing billing) {
-    var unused = billing.charge("alice").whenComplete((receipt, failure) -> chargeForever(billing));
+    var _ = billing.charge("alice").whenComplete((receipt, failure) -> chargeForever(billing));
   }
 
   private CompletableFuture<String> slowBank(SimProcess caller, long token) {

@@ -110,7 +110,7 @@ public final class Lease implements AutoCloseable {
   @Override
   public void close() {
     if (!isClosed) {
-      var unused = revoke();
+      var _ = revoke();
     }
   }
 
@@ -124,7 +124,7 @@ public final class Lease implements AutoCloseable {
 
   private void schedule(Runnable task, long nanos) {
     try {
-      var unused = timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
+      var _ = timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
       lose(); // The client is closed.
     }
@@ -142,7 +142,7 @@ public final class Lease implements AutoCloseable {
             .whenComplete((renewal, failure) -> onRenewal(renewal, failure, sentAt));
     scheduleRenewal(() -> {
       if (!answered.isDone()) {
-        var unused = channel.leave(member); // The call's timeout may be longer than the TTL.
+        var _ = channel.leave(member); // The call's timeout may be longer than the TTL.
       }
       renew();
     });
@@ -173,7 +173,7 @@ public final class Lease implements AutoCloseable {
   void lose() {
     open.remove(this);
     if (!isClosed) {
-      var unused = lost.completeAsync(() -> null);
+      var _ = lost.completeAsync(() -> null);
     }
   }
 }

@@ -62,7 +62,7 @@ final class MemberConnection {
 
   /** Lets the next call log in again, unless a login is in flight. Returns false if the client has no user. */
   boolean discardToken() {
-    var unused = token.updateAndGet(known -> known == null || known.isDone() ? null : known);
+    var _ = token.updateAndGet(known -> known == null || known.isDone() ? null : known);
     return login != Login.NONE;
   }
 
@@ -95,7 +95,7 @@ final class MemberConnection {
   /** Returns OK if the member serves clients, and otherwise the reason. Blocks. */
   Status probe(Duration timeout) {
     try {
-      var unused =
+      var _ =
           MaintenanceGrpc.newBlockingStub(channel)
               .withDeadlineAfter(timeout)
               .status(StatusRequest.getDefaultInstance());

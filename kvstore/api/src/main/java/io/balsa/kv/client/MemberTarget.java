@@ -132,7 +132,7 @@ final class MemberTarget {
     private void publish(ResolutionResult result) {
       isResolving = false;
       if (listener != null) {
-        Status unused = listener.onResult2(result);
+        var _ = listener.onResult2(result);
       }
     }
 

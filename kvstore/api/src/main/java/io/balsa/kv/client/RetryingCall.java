@@ -221,7 +221,7 @@ final class RetryingCall<Q, R> extends ClientCall<Q, R> {
     }
 
     private void authenticate(MetadataApplier applier) {
-      var unused = member.token().whenComplete((token, failure) -> send(token, failure, applier));
+      var _ = member.token().whenComplete((token, failure) -> send(token, failure, applier));
     }
 
     private void send(@Nullable String token, Throwable failure, MetadataApplier applier) {

@@ -263,13 +263,13 @@ public final class StoreClient implements AutoCloseable {
    */
   public WatchQueue watchQueue(WatchCreateRequest create) {
     WatchQueue queue = new WatchQueue(channel, create);
-    var unused = start(queue.watch()).exceptionally(failure -> queue.watch()).join();
+    var _ = start(queue.watch()).exceptionally(failure -> queue.watch()).join();
     return queue;
   }
 
   private CompletableFuture<Watch> start(Watch watch) {
     watches.add(watch);
-    var unused = watch.ended().whenComplete((closed, failure) -> watches.remove(watch));
+    var _ = watch.ended().whenComplete((closed, failure) -> watches.remove(watch));
     return watch.start();
   }
 

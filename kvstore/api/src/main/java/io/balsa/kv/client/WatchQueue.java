@@ -36,7 +36,7 @@ public final class WatchQueue implements AutoCloseable {
 
   WatchQueue(ClusterChannel channel, WatchCreateRequest create) {
     watch = new Watch(channel, create, (source, response) -> add(response));
-    var unused = watch.ended().whenComplete((closed, failure) -> onEnd(failure));
+    var _ = watch.ended().whenComplete((closed, failure) -> onEnd(failure));
   }
 
   Watch watch() {

@@ -44,7 +44,7 @@ final class OptionSections implements IHelpSectionRenderer {
   private static void limitFormats(CommandSpec command, Client client) {
     OptionSpec option = command.findOption("--write-out");
     List<String> formats = client.formats().stream().map(Enum::name).toList();
-    CommandSpec unused =
+    var _ =
         command
             .remove(option)
             .addOption(OptionSpec.builder(option).completionCandidates(formats).build());

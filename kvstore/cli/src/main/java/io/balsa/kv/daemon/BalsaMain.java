@@ -94,7 +94,7 @@ public final class BalsaMain {
   }
 
   private static void runPeriodically(Runnable task, long periodSeconds) {
-    var unused =
+    var _ =
         HOUSEKEEPING.scheduleWithFixedDelay(task, periodSeconds, periodSeconds, TimeUnit.SECONDS);
   }
 
@@ -153,7 +153,7 @@ public final class BalsaMain {
     AtomicInteger exitCode = new AtomicInteger(STOPPED);
     KvServer server = open(config, exitCode);
     server.publish(); // A member that has reported its readiness must handle SIGTERM.
-    var unused = server.ready().thenRunAsync(SystemdNotifier::notifyReady);
+    var _ = server.ready().thenRunAsync(SystemdNotifier::notifyReady);
     try {
       server.stopped().join();
       return STOPPED;

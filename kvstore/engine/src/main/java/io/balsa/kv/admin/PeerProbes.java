@@ -67,7 +67,7 @@ final class PeerProbes {
   void send(MemberId peer, Probe probe) {
     if (awaited.add(peer)) {
       long start = runtime.nanoTime();
-      var unused =
+      var _ =
           calls
               .call(peer.toNodeId(), PeerMethod.CLOCK, probe, null, TIMEOUT)
               .thenAccept(time -> onResponse(peer, start, time.getValue()))

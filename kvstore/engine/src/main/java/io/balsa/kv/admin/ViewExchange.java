@@ -68,7 +68,7 @@ final class ViewExchange {
     }
     CompletableFuture<MemberDetails> view = new CompletableFuture<>();
     CompletableFuture<Void> direct = direct(member, TIMEOUT).thenAccept(view::complete);
-    var unused =
+    var _ =
         within(PATIENCE, direct.copy())
             .exceptionallyCompose(failure -> relay(member, view))
             .exceptionally(failure -> null)

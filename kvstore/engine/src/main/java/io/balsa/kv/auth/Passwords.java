@@ -131,7 +131,7 @@ public final class Passwords {
     CompletableFuture<T> result = new CompletableFuture<>();
     Runnable complete =
         () -> {
-          var unused = result.completeAsync(work, Runnable::run);
+          var _ = result.completeAsync(work, Runnable::run);
         };
     Optional<Task> dropped = add(client, new Task(complete, result));
     if (dropped.isPresent()) {

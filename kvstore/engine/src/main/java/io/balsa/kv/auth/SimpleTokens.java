@@ -110,7 +110,7 @@ final class SimpleTokens implements Tokens {
     return router
         .propose(KvCommand.newBuilder().setTokenIssue(issue))
         .thenApply(result -> {
-          CommandDone unused = CommandResults.of(result, CommandDone.class);
+          var _ = CommandResults.of(result, CommandDone.class);
           return secret + "." + appliedIndex.getAsLong();
         });
   }

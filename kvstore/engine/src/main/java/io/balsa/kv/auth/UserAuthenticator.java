@@ -93,7 +93,7 @@ public record UserAuthenticator(
     AuthState now = state();
     String token = credentials.token();
     if (now.enabled()) {
-      var unused =
+      var _ =
           Permissions.of(now, token == null ? resolve(credentials, now) : tokens.peek(token, now));
     }
   }

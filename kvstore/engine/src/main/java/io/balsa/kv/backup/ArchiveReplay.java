@@ -171,7 +171,7 @@ public final class ArchiveReplay {
     Entry last = pending.get(count - 1);
     List<Entry> commands =
         pending.stream().limit(count).filter(entry -> entry.kind() == Entry.Kind.COMMAND).toList();
-    var unused = state.applyAll(commands, last.id());
+    var _ = state.applyAll(commands, last.id());
     pending = pending.subList(count, pending.size());
     position = new LogPoint(last.index(), last.timeMillis());
   }

@@ -214,7 +214,7 @@ public final class BackupFeature implements Feature {
         .router()
         .propose(command.setTimelineStart(start))
         .thenAccept(result -> {
-          var unused = CommandResults.of(result, CommandDone.class);
+          var _ = CommandResults.of(result, CommandDone.class);
           TimelineRow row = member.state().timeline();
           if (!row.getParent().isEmpty() && !row.getTakesOver()) {
             config

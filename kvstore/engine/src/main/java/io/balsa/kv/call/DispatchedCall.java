@@ -121,7 +121,7 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
 
   /** Runs a step when a future has completed. Fails the call if either fails. */
   void after(CompletableFuture<?> future, Runnable step) {
-    var unused =
+    var _ =
         future.whenComplete((result, failure) -> {
           if (failure == null) {
             run(step);
@@ -486,7 +486,7 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
           budgets.responses(), Math.min(waitingRequests, BidiCall.WINDOW) * BidiCall.REQUEST_BYTES);
     }
     List<MemoryBudget.Reservation> open = List.copyOf(reservations);
-    var unused =
+    var _ =
         dispatcher
             .cancelled()
             .add(rpc)

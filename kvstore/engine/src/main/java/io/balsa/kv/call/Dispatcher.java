@@ -164,7 +164,7 @@ public record Dispatcher(
       return false;
     }
     call.setCaller(auth.resolve(call.credentials(), now));
-    var unused = Permissions.of(now, call.caller());
+    var _ = Permissions.of(now, call.caller());
     return true;
   }
 

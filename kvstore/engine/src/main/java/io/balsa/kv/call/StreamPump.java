@@ -97,7 +97,7 @@ public final class StreamPump<T> {
     StreamPump<T> pump = new StreamPump<>(call, reads, opener, messageBytes);
     call.onReady(pump::signal);
     call.onEnd(pump::signal);
-    var unused =
+    var _ =
         precondition.whenComplete((passed, failure) -> {
           if (failure != null) {
             pump.fail(failure);
@@ -183,7 +183,7 @@ public final class StreamPump<T> {
       return true;
     }
     awaitsMemory = true;
-    var unused =
+    var _ =
         memory
             .exchange(messageBytes)
             .thenRun(() -> {

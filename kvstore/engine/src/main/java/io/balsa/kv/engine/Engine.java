@@ -204,7 +204,7 @@ public final class Engine {
 
   /** Publishes this member's name, priority and URLs, and compares its state with the others', with retries. Afterwards, it is {@link #ready}. */
   public void publish(Member self, int priority, boolean hasMoved) {
-    var unused =
+    var _ =
         membership
             .publish(self, priority, hasMoved)
             .thenCompose(published -> maintenance.confirmState())

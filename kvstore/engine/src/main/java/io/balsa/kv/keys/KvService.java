@@ -151,7 +151,7 @@ public final class KvService implements Feature {
               access.txn(request, lease -> SeekableKeys.NONE);
               return withHeader(view.txnReadOnly(request, result));
             });
-    var unused = response.thenAccept(state.operations()::onTxn);
+    var _ = response.thenAccept(state.operations()::onTxn);
     return response;
   }
 
@@ -255,7 +255,7 @@ public final class KvService implements Feature {
       return response;
     }
     PendingRead<T> pending = new PendingRead<>(read);
-    var unused = router.readBarrier(call.loop()).whenComplete(pending);
+    var _ = router.readBarrier(call.loop()).whenComplete(pending);
     return pending;
   }
 
@@ -269,7 +269,7 @@ public final class KvService implements Feature {
   /** Completes the response with the outcome of a read in memory, unless the read has to be repeated on the disk. */
   private static <T> void forward(
       CompletableFuture<T> inMemory, CompletableFuture<T> response, Runnable onDisk) {
-    var unused =
+    var _ =
         inMemory
             .handle( // Unlike whenComplete, doesn't wrap the failure, which takes a stack trace.
                 (value, failure) -> {

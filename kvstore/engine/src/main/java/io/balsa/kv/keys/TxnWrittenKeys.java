@@ -45,7 +45,7 @@ final class TxnWrittenKeys {
   static void check(List<RequestOp> branch) {
     boolean isSimple = branch.isEmpty() || (branch.size() == 1 && !branch.get(0).hasRequestTxn());
     if (!isSimple) {
-      var unused = of(branch);
+      var _ = of(branch);
     }
   }
 

@@ -53,7 +53,7 @@ final class KeepAliveStream {
       inFlight.add(renewal);
       isPulling = false;
     }
-    var unused = renewal.whenComplete((response, failure) -> sendCompleted());
+    var _ = renewal.whenComplete((response, failure) -> sendCompleted());
     pullNext();
   }
 
@@ -64,7 +64,7 @@ final class KeepAliveStream {
 
   private synchronized void sendCompleted() {
     while (!inFlight.isEmpty() && inFlight.element().isDone()) {
-      var unused = inFlight.remove().whenComplete(this::send);
+      var _ = inFlight.remove().whenComplete(this::send);
     }
     if (inFlight.isEmpty() && window > UNCOUNTED_WINDOW) {
       window = UNCOUNTED_WINDOW;

@@ -87,7 +87,7 @@ final class LeaderForwarder {
     CompletableFuture<R> call = send.apply(leader);
     inFlight.put(call, leader);
     abandonIfDeposed(call, leader); // The leader may have changed before the call was registered.
-    var unused = call.whenComplete((value, failure) -> inFlight.remove(call));
+    var _ = call.whenComplete((value, failure) -> inFlight.remove(call));
     return ifTransient(call, () -> failedFuture(new TryAgainException(KvError.TIMEOUT)));
   }
 

@@ -63,7 +63,7 @@ final class LeaseExpiryQueue {
       if (isCurrent(record)) {
         // Replace any entry that the report of a grant has added. That grant may be from an earlier
         // term, and lack the checkpoint that followed it.
-        var unused = remove(record.id());
+        var _ = remove(record.id());
         inherit(record, now);
       }
     }
@@ -85,7 +85,7 @@ final class LeaseExpiryQueue {
    */
   void adopt(LeaseRecord record, boolean mayGetDeadline, long now) {
     if (!isPromoted && isCurrent(record)) {
-      var unused = remove(record.id());
+      var _ = remove(record.id());
       TrackedLease lease = new TrackedLease(record);
       lease.isAdopted = true;
       lease.isCheckpointed |= mayGetDeadline;

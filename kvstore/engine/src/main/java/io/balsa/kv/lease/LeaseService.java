@@ -225,7 +225,7 @@ public final class LeaseService {
     return lessor
         .timeToLive(request.getID())
         .thenApply(ttl -> {
-          var unused = Permissions.of(auth.get(), caller); // Throws unless the user is valid.
+          var _ = Permissions.of(auth.get(), caller); // Throws unless the user is valid.
           ttl.ifPresent(
               t -> response.setTTL(t.remainingSeconds()).setGrantedTTL(t.grantedSeconds()));
           return response.build();

@@ -165,7 +165,7 @@ public final class Lessor implements ApplyListener {
       }
       newQueue.isPromoting = true;
     }
-    var unused =
+    var _ =
         leadership
             .confirm()
             .thenAcceptAsync(term -> promoteWithLeases(newQueue, term), background)
@@ -252,7 +252,7 @@ public final class Lessor implements ApplyListener {
     CompletableFuture<OptionalLong> admitted =
         confirmed.thenCompose(
             term -> permission.get().thenApply(permitted -> OptionalLong.of(term)));
-    var unused = admitted.whenComplete((term, failure) -> confirmed.cancel(false));
+    var _ = admitted.whenComplete((term, failure) -> confirmed.cancel(false));
     waiting.add(new WaitingRenewals.Renewal(id, user, permission, admitted));
     return admitted.thenCompose(term ->
         term.isPresent()
@@ -413,7 +413,7 @@ public final class Lessor implements ApplyListener {
       queue.checkpointInFlight = checkpoint;
     }
     Failpoints.at(KvFailpoint.LEASE_BEFORE_CHECKPOINT);
-    var unused =
+    var _ =
         replica
             .proposeUrgent(
                 CommandCodec.encode(KvCommand.newBuilder().setLeaseCheckpoint(checkpoint)))
@@ -459,7 +459,7 @@ public final class Lessor implements ApplyListener {
       queue.isExpiring = true;
     }
     // Confirms the leadership without waiting for the state machine, which checks the batch itself.
-    var unused =
+    var _ =
         replica
             .readIndex(background)
             .thenCompose(index -> proposeExpiry(queue, batch))

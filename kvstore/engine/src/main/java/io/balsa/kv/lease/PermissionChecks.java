@@ -59,14 +59,14 @@ final class PermissionChecks {
         check.run();
       });
       recent.add(check);
-      var unused = check.result().whenComplete((done, failure) -> recent.remove(check));
+      var _ = check.result().whenComplete((done, failure) -> recent.remove(check));
       if (areReadsLate) {
         // Don't wait until this check is overdue too. With a delay for each check, a stream
         // couldn't renew many leases in time.
-        var unusedRepetition = applyThread.apply(check);
+        var _ = applyThread.apply(check);
       }
     } catch (KvException refused) {
-      var unused =
+      var _ =
           applyThread
               .apply(check)
               .whenComplete((done, failure) -> check.result().completeExceptionally(refused));
@@ -80,7 +80,7 @@ final class PermissionChecks {
     for (Check check : List.copyOf(recent)) {
       if (check.dueTick() <= now && recent.remove(check)) {
         areReadsLate = true;
-        var unused = applyThread.apply(check);
+        var _ = applyThread.apply(check);
       }
     }
   }

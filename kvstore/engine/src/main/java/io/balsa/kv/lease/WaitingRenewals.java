@@ -91,7 +91,7 @@ final class WaitingRenewals {
     synchronized (waiting) {
       waiting.put(renewal, period);
     }
-    var unused =
+    var _ =
         renewal
             .admitted()
             .whenComplete((term, failure) -> {
@@ -164,7 +164,7 @@ final class WaitingRenewals {
     }
     isInRound = true;
     List<Renewal> renewals = snapshot();
-    var unused =
+    var _ =
         replica
             .readIndex(lane)
             .thenComposeAsync(this::readBacklog, lane)

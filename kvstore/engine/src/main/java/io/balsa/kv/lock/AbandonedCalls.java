@@ -31,6 +31,6 @@ final class AbandonedCalls {
   void add(long requestBytes, CompletableFuture<Void> cleanedUp) {
     long size = CALL_BYTES + COPIES * requestBytes;
     bytes.addAndGet(size);
-    var unused = cleanedUp.thenRun(() -> bytes.addAndGet(-size));
+    var _ = cleanedUp.thenRun(() -> bytes.addAndGet(-size));
   }
 }

@@ -79,7 +79,7 @@ final class LeaderObserver {
 
   /** Continues with the result of a read or a watch, unless the call has ended. */
   private <T> void then(CompletableFuture<T> step, Consumer<T> next) {
-    var unused =
+    var _ =
         step.whenComplete((result, failure) -> {
           if (failure != null) {
             call.fail(failure);

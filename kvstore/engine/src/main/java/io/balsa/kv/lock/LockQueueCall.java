@@ -96,7 +96,7 @@ final class LockQueueCall<T> {
 
   /** Starts the call. The returned future must be cancelled when the client cancels the call. */
   CompletableFuture<T> start() {
-    var unused = response.whenComplete((value, failure) -> onEnded(failure));
+    var _ = response.whenComplete((value, failure) -> onEnded(failure));
     if (queue.kv().abandoned().isFull()) {
       fail(KvError.TOO_MANY_REQUESTS.exception());
     } else if (options.lease() != 0) {
@@ -225,7 +225,7 @@ final class LockQueueCall<T> {
   }
 
   private <S> void then(CompletableFuture<S> step, Consumer<S> next) {
-    var unused =
+    var _ =
         step.whenComplete((done, failure) -> {
           if (failure != null) {
             fail(failure);
@@ -282,13 +282,12 @@ final class LockQueueCall<T> {
 
   /** Repeats an idempotent command while there is no leader, the leader is overloaded, or the outcome is unknown. */
   private void release(Supplier<CompletableFuture<?>> removal, String what) {
-    var unused =
+    var _ =
         removal
             .get()
             .whenComplete((result, failure) -> {
               if (failure != null && isTemporary(failure)) {
-                var unusedRetry =
-                    queue.kv().pause(RETRY_PAUSE).thenRun(() -> release(removal, what));
+                var _ = queue.kv().pause(RETRY_PAUSE).thenRun(() -> release(removal, what));
                 return;
               }
               cleanedUp.complete(null);

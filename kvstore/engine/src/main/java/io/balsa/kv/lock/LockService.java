@@ -64,7 +64,7 @@ final class LockService {
             deletion.thenApply(
                 deleted -> UnlockResponse.newBuilder().setHeader(deleted.getHeader()).build()));
     // Pass a cancellation on, so that the transaction doesn't start after the call has ended.
-    var unused = response.whenComplete((sent, failure) -> deletion.cancel(false));
+    var _ = response.whenComplete((sent, failure) -> deletion.cancel(false));
     return response;
   }
 }

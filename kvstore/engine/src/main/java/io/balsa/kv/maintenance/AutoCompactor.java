@@ -54,7 +54,7 @@ public final class AutoCompactor {
     KvCommand.Builder command =
         KvCommand.newBuilder()
             .setAutoCompaction(CompactionRequest.newBuilder().setRevision(revision));
-    var unused =
+    var _ =
         member
             .router()
             .propose(command, result -> CommandResults.of(result, CompactionResponse.class))

@@ -70,7 +70,7 @@ public final class ConsistencyChecker {
         .schedule(
             pause,
             () -> {
-              var unused = compare().whenComplete((done, undecided) -> start(pause));
+              var _ = compare().whenComplete((done, undecided) -> start(pause));
             });
   }
 
@@ -143,7 +143,7 @@ public final class ConsistencyChecker {
               .map(voter ->
                   hashOf(voter).thenAccept(hash -> hash.ifPresent(vote -> count(voter, vote))))
               .toArray(CompletableFuture<?>[]::new);
-      var unused =
+      var _ =
           CompletableFuture.allOf(answers)
               .whenComplete((all, unanswered) -> decided.complete(null));
     }

@@ -256,7 +256,7 @@ public final class DiskMonitor {
     if (!withRoom.isEmpty()) {
       log.info("transferring the leadership to a member whose disk has room");
       nextTransferNanos = runtime.nanoTime() + TRANSFER_PAUSE.toNanos();
-      var unused = node.transferLeadership(withRoom);
+      var _ = node.transferLeadership(withRoom);
     }
   }
 }

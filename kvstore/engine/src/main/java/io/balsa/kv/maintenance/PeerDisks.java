@@ -72,7 +72,7 @@ final class PeerDisks {
     }
     for (NodeId peer : membership.members()) {
       if (!isSelf(peer) && called.add(peer)) {
-        var unused =
+        var _ =
             peers
                 .call(peer, PeerMethod.DISK_SPACE, ownReport(), null, TIMEOUT)
                 .whenComplete((report, failure) -> {

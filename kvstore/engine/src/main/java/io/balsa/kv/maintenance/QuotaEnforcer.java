@@ -202,7 +202,7 @@ public final class QuotaEnforcer {
   private void updateAlarm(Supplier<CompletableFuture<?>> update) {
     CompletableFuture<Void> previous = latestUpdate();
     if (previous.isDone() && alarmUpdate.compareAndSet(previous, new CompletableFuture<>())) {
-      var unused = update.get().whenComplete((done, failure) -> onAlarmUpdated(failure));
+      var _ = update.get().whenComplete((done, failure) -> onAlarmUpdated(failure));
     }
   }
 

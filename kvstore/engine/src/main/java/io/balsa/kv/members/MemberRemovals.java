@@ -61,7 +61,7 @@ final class MemberRemovals {
         .timers()
         .schedule(grace, () -> list.removed().forEach(id -> network.remove(id.toNodeId())));
     if (status.isLeader()) {
-      var unused = context.router().readBarrier().thenRun(this::clearAlarms);
+      var _ = context.router().readBarrier().thenRun(this::clearAlarms);
       if (!isSweeping.getAndSet(true)) {
         context.timers().repeat(context.electionTimeout(), this::clearAlarms);
       }
@@ -88,7 +88,7 @@ final class MemberRemovals {
     for (Alarm alarm : context.state().alarms().active()) {
       if (context.node().status().isLeader()
           && members.committed().wasRemoved(new MemberId(alarm.memberId()))) {
-        var unused =
+        var _ =
             context
                 .router()
                 .propose(

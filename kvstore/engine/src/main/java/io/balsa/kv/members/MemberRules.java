@@ -59,7 +59,7 @@ final class MemberRules {
   }
 
   MembershipChange remove(MemberId id) {
-    Member unused = member(id);
+    var _ = member(id);
     checkQuorumForRemoving(id);
     if (membership.isVoter(id.toNodeId()) && !keepsWritesOnMajority()) {
       throw refusalForPendingVoters(id);

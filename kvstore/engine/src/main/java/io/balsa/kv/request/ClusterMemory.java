@@ -109,7 +109,7 @@ public final class ClusterMemory implements Feature {
     for (Member member : context.members().members()) {
       MemberId id = new MemberId(member.getID());
       if (!id.equals(context.self())) {
-        var unused =
+        var _ =
             peers
                 .call(id.toNodeId(), PeerMethod.MEMORY_LIMITS, own, null, REFRESH_INTERVAL)
                 .thenAccept(this::remember);

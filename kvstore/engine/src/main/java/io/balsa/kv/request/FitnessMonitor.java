@@ -141,7 +141,7 @@ public final class FitnessMonitor implements Feature {
     long since = waitingSince == null ? start : waitingSince;
     waitingSince = since;
     isProbing = true;
-    var unused =
+    var _ =
         node.readBarrier(lane)
             .whenCompleteAsync(
                 (index, failure) -> {
@@ -177,7 +177,7 @@ public final class FitnessMonitor implements Feature {
     // Subtract the reported age from the time of the request. A delayed answer then looks older
     // than it is, but never newer.
     long askedAt = runtime.nanoTime();
-    var unused =
+    var _ =
         peers
             .call(voter, PeerMethod.LAST_SERVED, Empty.getDefaultInstance(), null, electionTimeout)
             .thenAcceptAsync(age -> onPeerServed(askedAt - age.getValue()), lane);

@@ -83,7 +83,7 @@ public final class PeerCalls {
   private CompletableFuture<Bytes> answer(Bytes encoded) {
     CompletableFuture<? extends Message> result = dispatch(encoded);
     CompletableFuture<Bytes> response = result.handle(PeerCalls::encode);
-    var unused = response.whenComplete((sent, cancelled) -> result.cancel(false));
+    var _ = response.whenComplete((sent, cancelled) -> result.cancel(false));
     return response;
   }
 

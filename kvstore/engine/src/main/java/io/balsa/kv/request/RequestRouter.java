@@ -174,7 +174,7 @@ public final class RequestRouter implements AutoCloseable {
               return attempt;
             });
     // A cancelled call ends the retries of its proposal too.
-    var unused =
+    var _ =
         result.whenComplete((value, failure) ->
             Optional.ofNullable(latest.get()).ifPresent(attempt -> attempt.cancel(false)));
     return result;
@@ -183,7 +183,7 @@ public final class RequestRouter implements AutoCloseable {
   private <T> CompletableFuture<T> admit(
       KvCommand.Builder command, Bytes encoded, Function<KvResult, T> response) {
     Proposal<T> proposal = new Proposal<>(command.getBodyCase(), encoded, response);
-    var unused =
+    var _ =
         admission.check(command).thenAccept(proposal::start).exceptionally(proposal::onCheckFailed);
     return proposal;
   }
@@ -338,7 +338,7 @@ public final class RequestRouter implements AutoCloseable {
         return;
       }
       leaderTerm = retries.leaderTerm();
-      var unused = attempt().whenComplete(this);
+      var _ = attempt().whenComplete(this);
     }
 
     /**
@@ -380,7 +380,7 @@ public final class RequestRouter implements AutoCloseable {
         fail(errorAtTimeout.exception());
       } else {
         Duration pause = Duration.ofNanos(Math.min(pauseNanos, remainingNanos));
-        var unused = retries.pause(pause, term).thenRun(this::resume);
+        var _ = retries.pause(pause, term).thenRun(this::resume);
       }
     }
 
@@ -445,7 +445,7 @@ public final class RequestRouter implements AutoCloseable {
             }
           };
       retries.unlessDone(this, remainingNanos() - limits.timeout().toNanos() / 4, giveUp);
-      var unused = whenComplete((result, cancelled) -> giveUp.run());
+      var _ = whenComplete((result, cancelled) -> giveUp.run());
       return false;
     }
 

@@ -51,7 +51,7 @@ final class RetrySchedule implements AutoCloseable {
   /** Runs the task after the delay, unless the request completes or this schedule is closed earlier. */
   void unlessDone(CompletableFuture<?> request, long delayNanos, Runnable task) {
     RaftRuntime.Timer timer = lane.schedule(Duration.ofNanos(Math.max(0, delayNanos)), task);
-    var unused = request.whenComplete((result, failure) -> timer.cancel());
+    var _ = request.whenComplete((result, failure) -> timer.cancel());
   }
 
   private void end(CompletableFuture<Void> pause) {

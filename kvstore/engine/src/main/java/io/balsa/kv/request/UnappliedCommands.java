@@ -38,7 +38,7 @@ public final class UnappliedCommands {
     } catch (RuntimeException e) {
       proposal = CompletableFuture.failedFuture(e);
     }
-    var unused =
+    var _ =
         proposal.whenComplete(
             (result, failure) -> onEnd(cost, failure == null || isRefusal(failure)));
     return proposal;
@@ -51,8 +51,7 @@ public final class UnappliedCommands {
   private void releaseUnknown() {
     long cost = unknown.getAndSet(0);
     if (cost > 0) {
-      var unused =
-          readBarrier.get().whenComplete((passed, failure) -> onEnd(cost, failure == null));
+      var _ = readBarrier.get().whenComplete((passed, failure) -> onEnd(cost, failure == null));
     }
   }
 

@@ -23,7 +23,7 @@ public final class ConcurrencyLimit {
     }
     CompletableFuture<T> result = call.get();
     calls.incrementAndGet();
-    var unused = result.whenComplete((value, failure) -> calls.decrementAndGet());
+    var _ = result.whenComplete((value, failure) -> calls.decrementAndGet());
     return result;
   }
 }

@@ -112,7 +112,7 @@ final class RestartableRead<T> implements Scheduler.LongRead, ResultMemory {
   }
 
   private void awaitMemory() {
-    var unused = memory.awaitMore().thenRun(this::start);
+    var _ = memory.awaitMore().thenRun(this::start);
   }
 
   @Override

@@ -32,7 +32,7 @@ public final class SharedRounds<T> {
    */
   public CompletableFuture<T> next() {
     CompletableFuture<T> request = new CompletableFuture<>();
-    var unused = request.whenComplete((value, failure) -> forget(request));
+    var _ = request.whenComplete((value, failure) -> forget(request));
     synchronized (this) {
       waiting.put(request, nextRound);
       if (isRunning) {
@@ -65,7 +65,7 @@ public final class SharedRounds<T> {
       }
       ended = rounds.get().whenComplete((value, failure) -> endRound(round, value, failure));
     } while (ended.isDone());
-    var unused = ended.whenComplete((value, failure) -> runRounds());
+    var _ = ended.whenComplete((value, failure) -> runRounds());
   }
 
   private void endRound(long round, T value, @Nullable Throwable failure) {

@@ -147,7 +147,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     try (StoreSnapshot rows = store.snapshot()) {
       // Decoding this row refuses a state of a newer version. That comes first, because its other
       // rows could look damaged.
-      var unused = AppliedStateRow.decode(rows.get(Tables.STATE));
+      var _ = AppliedStateRow.decode(rows.get(Tables.STATE));
     }
     undoLog = UndoLog.open(store, config.limits().stepBytes());
     StoreSnapshot snapshot = store.snapshot();

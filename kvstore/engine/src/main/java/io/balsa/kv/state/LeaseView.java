@@ -50,7 +50,7 @@ public final class LeaseView {
 
   /** Runs a check on the keys of a lease, all in the same state. */
   public void checkKeys(long id, Consumer<SeekableKeys> check) {
-    var unused =
+    var _ =
         publisher.read(now -> {
           check.accept(LeaseTable.seekableKeys(now.snapshot(), id));
           return true;

@@ -115,7 +115,7 @@ public final class StateFiles {
       Path dir, KvStateConfig config, NewCluster newCluster) {
     try (OrderedStore store = config.openStore(dir)) {
       // Opening the undo log rolls back a partly written batch, which a backup may contain.
-      UndoLog unused = UndoLog.open(store, config.limits().stepBytes());
+      var _ = UndoLog.open(store, config.limits().stepBytes());
       StoreWrites writes = new StoreWrites();
       AppliedStateRow started;
       try (StoreSnapshot rows = store.snapshot()) {

@@ -27,7 +27,7 @@ final class DiskReads {
   void start(Function<EventSource, HistoryBatch> read, Consumer<Supplier<HistoryBatch>> onDone) {
     threads.execute(() -> {
       Supplier<HistoryBatch> outcome = outcomeOf(read);
-      var unused =
+      var _ =
           inbox.request(() -> {
             onDone.accept(outcome);
             inbox.wake(); // The live feed has had its turn in this iteration.

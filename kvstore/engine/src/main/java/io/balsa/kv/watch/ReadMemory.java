@@ -49,7 +49,7 @@ final class ReadMemory {
     }
     bytes = total;
     granted = reservation.exchange(total);
-    var unused = granted.thenRun(onGranted);
+    var _ = granted.thenRun(onGranted);
     return false;
   }
 

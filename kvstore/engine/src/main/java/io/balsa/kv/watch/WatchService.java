@@ -26,7 +26,7 @@ public record WatchService(WatchHub hub, WatchAuthorizer authorizer) {
       stream.onRequest(request);
       return;
     }
-    var unused =
+    var _ =
         authorizer
             .identify(call.credentials())
             .whenComplete((owner, failure) -> {

@@ -74,7 +74,7 @@ final class PasswordsTest {
     CompletableFuture<Boolean> resume = new CompletableFuture<>();
     AtomicInteger served = new AtomicInteger();
     for (int i = 0; i < 2000; i++) {
-      var unused =
+      var _ =
           passwords.matchesUnknownUser(
               CLIENT, "x", () -> served.incrementAndGet() > 0 && resume.join());
     }

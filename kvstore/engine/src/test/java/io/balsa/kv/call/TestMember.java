@@ -121,7 +121,7 @@ public final class TestMember implements Authenticator {
   @Override
   public void requireUser(Credentials credentials) {
     if (auth.enabled()) {
-      var unused = resolve(credentials, auth);
+      var _ = resolve(credentials, auth);
     }
   }
 }

@@ -48,10 +48,10 @@ final class EtcdExportTest {
   @Test
   void historyHasTheChecksumOfHashKv() throws IOException {
     Random random = new Random(7);
-    Object unused = kv.grant(5, 100);
+    var _ = kv.grant(5, 100);
     for (int i = 0; i < 3000; i++) {
       String key = "key" + random.nextInt(50);
-      unused =
+      var _ =
           random.nextInt(4) == 0
               ? kv.delete(key)
               : kv.put(key, "v".repeat(random.nextInt(300)), random.nextInt(2) * 5L);
@@ -158,7 +158,7 @@ final class EtcdExportTest {
   /** A restore can raise the revision without a compaction. */
   @Test
   void raisedRevisionIsMarked() throws IOException {
-    Object unused = kv.put("a", "1");
+    var _ = kv.put("a", "1");
     PublishedState raised =
         new PublishedState(
             kv.store.snapshot(),

@@ -60,7 +60,7 @@ final class EtcdSnapshotTest {
     try (EtcdSnapshot snapshot = EtcdSnapshot.open(file, false)) {
       assertThat(snapshot.version()).startsWith("etcd " + version);
       assertThat(snapshot.defaultBump()).isZero();
-      int unused =
+      var _ =
           snapshot.createState(
               runtime, dir.resolve("state"), KvFixture.CONFIG, (bytes, total) -> {}, () -> 0);
     }
@@ -201,7 +201,7 @@ final class EtcdSnapshotTest {
       assertThatThrownBy(
               () -> {
                 try (EtcdSnapshot snapshot = EtcdSnapshot.open(file, false)) {
-                  int unused =
+                  var _ =
                       snapshot.createState(
                           runtime,
                           state,

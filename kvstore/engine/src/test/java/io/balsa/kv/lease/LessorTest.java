@@ -74,7 +74,7 @@ class LessorTest {
   }
 
   private void grant(long id, long ttlSeconds) {
-    var unused =
+    var _ =
         log.append(
             CommandCodec.encode(
                 KvCommand.newBuilder()
@@ -82,7 +82,7 @@ class LessorTest {
   }
 
   private void revoke(long id) {
-    var unused =
+    var _ =
         log.append(
             CommandCodec.encode(
                 KvCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id))));
@@ -233,8 +233,7 @@ class LessorTest {
   }
 
   private static void follow(LocalTestReplica.Log log, FollowedChanges.Builder changes) {
-    var unused =
-        log.append(CommandCodec.encode(KvCommand.newBuilder().setFollowedChanges(changes)));
+    var _ = log.append(CommandCodec.encode(KvCommand.newBuilder().setFollowedChanges(changes)));
   }
 
   @Test
@@ -309,12 +308,12 @@ class LessorTest {
     CompletableFuture<Long> first = leadership.confirm();
     CompletableFuture<Long> second = leadership.confirm();
     CompletableFuture<Long> third = leadership.confirm();
-    var unused = first.thenRun(() -> replica.holdBarriers(true));
+    var _ = first.thenRun(() -> replica.holdBarriers(true));
     replica.holdBarriers(false);
     assertThat(first).isCompletedWithValue(log.term);
     assertThat(second).isNotDone();
 
-    var unusedHold = second.thenRun(() -> replica.holdBarriers(true));
+    var _ = second.thenRun(() -> replica.holdBarriers(true));
     replica.holdBarriers(false);
     assertThat(third).isCompletedWithValue(log.term);
     assertThat(replica.heldBarriers()).isZero();
@@ -340,8 +339,7 @@ class LessorTest {
     CompletableFuture<Long> request = leadership.confirm();
     requests.add(request);
     if (!request.isDone()) {
-      var unused =
-          request.whenComplete((term, failure) -> requestWhileAnswering(leadership, requests));
+      var _ = request.whenComplete((term, failure) -> requestWhileAnswering(leadership, requests));
     }
   }
 

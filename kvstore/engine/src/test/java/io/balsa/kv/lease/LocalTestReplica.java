@@ -161,13 +161,13 @@ public final class LocalTestReplica implements Replica {
     CompletableFuture<Runnable> lost = nextLost.getAndSet(null);
     if (lost != null) {
       lost.complete(() -> {
-        var unused = log.append(command);
+        var _ = log.append(command);
       });
       return CompletableFuture.completedFuture(new Outcome.Unknown<>());
     }
     CompletableFuture<Outcome<KvResult>> outcome = new CompletableFuture<>();
     proposals.run(() -> {
-      var unused = log.append(command).thenAccept(outcome::complete);
+      var _ = log.append(command).thenAccept(outcome::complete);
     });
     return outcome;
   }
@@ -176,7 +176,7 @@ public final class LocalTestReplica implements Replica {
   public CompletableFuture<Long> readBarrier() {
     CompletableFuture<Long> passed = new CompletableFuture<>();
     barriers.run(() -> {
-      var unused = log.lastOutcome.thenRun(() -> passed.complete(log.index.get()));
+      var _ = log.lastOutcome.thenRun(() -> passed.complete(log.index.get()));
     });
     return passed;
   }

@@ -160,7 +160,7 @@ class LongCommandTest {
           return check;
         };
     for (int i = 0; i < 100; i++) {
-      var unused = lessor.renew(8, "", queued);
+      var _ = lessor.renew(8, "", queued);
     }
     CompletableFuture<Long> last = lessor.renew(7, "", queued);
     while (!checks.isEmpty()) {
@@ -174,7 +174,7 @@ class LongCommandTest {
   void leaseEndsAlthoughACommandOrARenewalIsLateAtEachTick() {
     for (int i = 0; i < 60; i++) {
       CompletableFuture<Void> check = new CompletableFuture<>();
-      var unused = lessor.renew(8, "", () -> check);
+      var _ = lessor.renew(8, "", () -> check);
       tick();
       log.holdApply(false);
       beginLongCommand();
@@ -229,7 +229,7 @@ class LongCommandTest {
   }
 
   private void commit(KvCommand.Builder command) {
-    var unused = log.append(CommandCodec.encode(command));
+    var _ = log.append(CommandCodec.encode(command));
   }
 
   private void advance(int seconds) {

@@ -248,7 +248,7 @@ final class LockQueueCallTest {
     long lease = newLease();
     slowReplica.holdProposals(true);
     CompletableFuture<LockQueueCall.Grant> repeated = call(slowQueue, lease);
-    var unused = replica.loseNextProposal();
+    var _ = replica.loseNextProposal();
     assertFails(KvError.TIMEOUT, call(lease));
     slowReplica.holdProposals(false);
     assertThat(resultOf(repeated).ticket().createRevision())
@@ -351,7 +351,7 @@ final class LockQueueCallTest {
     CompletableFuture<Long> otherRead = new CompletableFuture<>();
     reads.executeLong(new ClientId("other", ""), otherRead::join);
     try {
-      var unused = call(newLease());
+      var _ = call(newLease());
       awaitReads();
       assertThat(reads.load().waiting()).isEqualTo(1);
     } finally {
@@ -374,7 +374,7 @@ final class LockQueueCallTest {
   @Test
   void waitingCallKeepsNoMemoryOfItsRead() throws Exception {
     putLongKey();
-    var unused = call(newLease());
+    var _ = call(newLease());
     awaitReads();
     assertThat(responses.used()).isZero();
   }

@@ -299,7 +299,7 @@ class QuotaEnforcerTest {
     QuotaEnforcer enforcer = enforcer(quotaBytes, false);
     admitted = admittedBy(enforcer);
     while (!noSpaceRaised()) {
-      var unused = admitted.propose(put("a")).exceptionally(failure -> null).join();
+      var _ = admitted.propose(put("a")).exceptionally(failure -> null).join();
       enforcer.measure();
     }
     return enforcer;

@@ -206,7 +206,7 @@ final class MemberRulesTest {
 
   private static Optional<KvError> refusal(Supplier<?> request) {
     try {
-      Object unused = request.get();
+      var _ = request.get();
       return Optional.empty();
     } catch (KvException e) {
       return Optional.of(e.error());

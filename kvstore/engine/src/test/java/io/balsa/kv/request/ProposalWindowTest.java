@@ -179,7 +179,7 @@ final class ProposalWindowTest {
 
     private void write() {
       long start = now();
-      var unused =
+      var _ =
           router
               .propose(put)
               .whenComplete((result, failure) -> {

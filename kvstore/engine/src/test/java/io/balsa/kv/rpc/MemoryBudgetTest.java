@@ -40,7 +40,7 @@ final class MemoryBudgetTest {
     all.set(budget.bytesMax());
     StringBuilder granted = new StringBuilder();
     for (String owner : "LLLssssss".split("", 9)) {
-      var unused =
+      var _ =
           budget
               .open(owner)
               .exchange(owner.equals("L") ? SMALL : SMALL * 2 / 5)
@@ -56,7 +56,7 @@ final class MemoryBudgetTest {
   void smallerReservationOvertakesACrowdThatIsBeingServed() {
     List<MemoryBudget.Reservation> crowd = IntStream.range(0, 20).mapToObj(budget::open).toList();
     for (MemoryBudget.Reservation large : crowd) {
-      var unused = large.exchange(12 * SMALL);
+      var _ = large.exchange(12 * SMALL);
     }
     crowd.get(0).close();
     CompletableFuture<Void> granted = budget.open("modest").exchange(2 * SMALL);

@@ -275,7 +275,7 @@ class AuthRulesTest {
   void snapshotReplacesUsersAndRoles() throws IOException {
     enableAuth();
     try (KvFixture other = new KvFixture()) {
-      Object unused = other.apply(userAdd("stranger"));
+      var _ = other.apply(userAdd("stranger"));
       ByteArrayOutputStream out = new ByteArrayOutputStream();
       try (Snapshot snapshot = kv.machine.capture()) {
         snapshot.writeTo(new DataOutputStream(out));

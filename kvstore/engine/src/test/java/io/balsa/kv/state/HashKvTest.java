@@ -45,10 +45,10 @@ final class HashKvTest {
         checksums++;
       } else if (words[0].equals("compact")) {
         kv.compactCompletely(Long.parseLong(words[1]));
-        Object unused = lazy.compact(Long.parseLong(words[1]));
+        var _ = lazy.compact(Long.parseLong(words[1]));
       } else if (!words[0].equals("defrag")) {
-        Object unused = kv.apply(command(line));
-        unused = lazy.apply(command(line));
+        var _ = kv.apply(command(line));
+        var _ = lazy.apply(command(line));
       }
     }
     assertThat(checksums).isGreaterThan(100);

@@ -82,7 +82,7 @@ final class HistoryRemovalTest {
     try (KvStateMachine machine = KvStateMachine.open(dir.resolve("live"), CONFIG)) {
       writeAndCompact(machine);
       for (boolean hasMore = true; hasMore; ) {
-        var unused = machine.flush();
+        var _ = machine.flush();
         hasMore = machine.compactStep();
         try (KvStateMachine crashed = KvStateMachine.open(copyOfLive(), CONFIG)) {
           if (crashed.lastApplied().index() > 0) {

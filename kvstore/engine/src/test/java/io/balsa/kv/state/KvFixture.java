@@ -120,7 +120,7 @@ public final class KvFixture implements AutoCloseable {
   }
 
   public void compactCompletely(long revision) {
-    Object unused = compact(revision);
+    var _ = compact(revision);
     while (machine.compactStep()) {
       if (machine.events().compactedRevision() != revision) {
         throw new AssertionError("compacted " + machine.events().compactedRevision());

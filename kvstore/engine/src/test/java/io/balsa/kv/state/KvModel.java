@@ -158,7 +158,7 @@ final class KvModel {
     TxnRequest.Builder deletes = TxnRequest.newBuilder();
     keysOf(lease)
         .forEach(key -> deletes.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(key));
-    var unused = execute(deletes.build());
+    var _ = execute(deletes.build());
   }
 
   /** Evaluates a range request and returns its response or its error. */

@@ -44,7 +44,7 @@ class ModelTest {
       run.applyBatch();
       run.compareReads();
       if (run.random.below(4) == 0) {
-        boolean unused = machine.compactStep();
+        var _ = machine.compactStep();
         run.compareLeases();
         run.compareHistory();
       }

@@ -59,7 +59,7 @@ final class ReadAheadTest implements HeapStore.Faults, Prefetcher {
             PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("k" + i))
                 .setValue(ByteString.copyFrom(new byte[300]));
-        var unused =
+        var _ =
             state.apply(new EntryId(1, i), CommandCodec.encode(KvCommand.newBuilder().setPut(put)));
       }
       var range =

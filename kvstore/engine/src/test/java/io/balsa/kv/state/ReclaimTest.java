@@ -65,7 +65,7 @@ class ReclaimTest {
   void removedHistoryIsDeadAtOnceAndReclaimedAfterARestart() {
     try (KvStateMachine machine = KvStateMachine.open(dir, CONFIG)) {
       fill(machine);
-      var unused = machine.flush();
+      var _ = machine.flush();
       assertThat(machine.space().liveBytes()).isBetween(2_000_000L, 2_020_000L);
       apply(
           machine,
@@ -112,7 +112,7 @@ class ReclaimTest {
           machine,
           KvCommand.newBuilder()
               .setDeleteRange(DeleteRangeRequest.newBuilder().setKey(ZERO).setRangeEnd(ZERO)));
-      var unused = machine.flush();
+      var _ = machine.flush();
       assertThat(space.fileBytes() - before).isBetween(estimate / 4, estimate);
       space.reclaimAll();
       assertThat(space.deletionBytes()).isLessThan(estimate / 10);

@@ -78,7 +78,7 @@ final class StandbyRulesTest {
             }
           });
       for (int i = 0; i < 100; i++) {
-        Object unused =
+        var _ =
             i % 7 == 6
                 ? original.delete("key" + i % 3)
                 : original.txn(

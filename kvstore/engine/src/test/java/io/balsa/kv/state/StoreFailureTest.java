@@ -121,7 +121,7 @@ final class StoreFailureTest {
 
   private static int hashAfter(List<Entry> commands) {
     try (KvStateMachine machine = KvStateMachine.on(new HeapStore(), CONFIG)) {
-      List<KvResult> unused = machine.applyAll(commands, commands.get(commands.size() - 1).id());
+      var _ = machine.applyAll(commands, commands.get(commands.size() - 1).id());
       return machine.hashKv(0).hash();
     }
   }

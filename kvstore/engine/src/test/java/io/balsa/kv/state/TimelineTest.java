@@ -34,7 +34,7 @@ final class TimelineTest {
       var start =
           KvCommand.newBuilder()
               .setTimelineStart(TimelineStart.newBuilder().setId("a").setIsNew(true));
-      var unused = machine.apply(new EntryId(1, 1), CommandCodec.encode(start));
+      var _ = machine.apply(new EntryId(1, 1), CommandCodec.encode(start));
       isDamaged.set(true);
       assertThat(machine.timeline().getId()).isEqualTo("a");
     }

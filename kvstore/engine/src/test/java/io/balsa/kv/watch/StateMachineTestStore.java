@@ -80,7 +80,7 @@ final class StateMachineTestStore implements TestStore {
   private void append(KvCommand.Builder command) {
     EntryId id = new EntryId(1, ++index);
     Entry entry = Entry.command(id, CommandCodec.encode(command));
-    var unused = leader.applyAll(List.of(entry), id);
+    var _ = leader.applyAll(List.of(entry), id);
     unapplied.add(entry);
   }
 
@@ -113,8 +113,7 @@ final class StateMachineTestStore implements TestStore {
   public void deliver(WatchHub hub) {
     addListener(hub);
     if (!unapplied.isEmpty()) {
-      var unused =
-          follower.applyAll(List.copyOf(unapplied), unapplied.get(unapplied.size() - 1).id());
+      var _ = follower.applyAll(List.copyOf(unapplied), unapplied.get(unapplied.size() - 1).id());
       unapplied.clear();
     }
   }
@@ -142,7 +141,7 @@ final class StateMachineTestStore implements TestStore {
     append(
         KvCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(revision)));
     while (follower.compactStep()) {
-      var unused = leader.compactStep();
+      var _ = leader.compactStep();
     }
   }
 

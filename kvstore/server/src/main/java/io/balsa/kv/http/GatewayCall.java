@@ -45,7 +45,7 @@ final class GatewayCall extends JsonCall implements HttpExchange.BodyReader {
       receive(EMPTY_REQUEST); // Counts only if the body is empty.
     }
     start();
-    var unused = exchange.clientDisconnected().thenRun(() -> run(this::end));
+    var _ = exchange.clientDisconnected().thenRun(() -> run(this::end));
   }
 
   @Override
@@ -108,7 +108,7 @@ final class GatewayCall extends JsonCall implements HttpExchange.BodyReader {
     }
     begin(status);
     if (!status.isOk()) {
-      var unused = exchange.write(JsonResponses.failureOfStream(status, alloc));
+      var _ = exchange.write(JsonResponses.failureOfStream(status, alloc));
     }
     exchange.endStream();
   }

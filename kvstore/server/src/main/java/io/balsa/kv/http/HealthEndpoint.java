@@ -28,7 +28,7 @@ public final class HealthEndpoint implements HttpHandler {
     List<String> excluded = exchange.parameters().getOrDefault("exclude", List.of());
     boolean serializable =
         exchange.parameters().getOrDefault("serializable", List.of("")).get(0).equals("true");
-    var unused =
+    var _ =
         problem(excluded, serializable)
             .thenAccept(problem -> {
               onCheck.accept(problem.isEmpty());

@@ -179,7 +179,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
     Runnable close =
         () -> {
           if (!awaitsMemory) {
-            var unused = ctx.close();
+            var _ = ctx.close();
           }
         };
     requestTimeout = ctx.executor().schedule(close, REQUEST_SECONDS_MAX, TimeUnit.SECONDS);
@@ -246,7 +246,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
       // A connection beyond the limit serves only pages. Close it instead of sending an error:
       // clients fail over after a closed connection, but not after every status.
       isClosing = true;
-      var unused = ctx.close();
+      var _ = ctx.close();
       return;
     }
     try {
@@ -263,7 +263,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
       if (isTooLarge) {
         reject(ctx, HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE);
       } else {
-        var unused =
+        var _ =
             ctx.writeAndFlush(
                 new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE),
                 ctx.voidPromise());
@@ -295,7 +295,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
       return true;
     }
     awaitsMemory = true;
-    var unused = memory.exchange(needed).thenRun(() -> ctx.executor().execute(() -> onMemory(ctx)));
+    var _ = memory.exchange(needed).thenRun(() -> ctx.executor().execute(() -> onMemory(ctx)));
     return false;
   }
 
@@ -303,7 +303,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
   private void identify(ChannelHandlerContext ctx, HttpRequest request) {
     awaitsMemory = true;
     String token = GatewayMetadata.token(request.headers());
-    var unused =
+    var _ =
         ClientSession.of(ctx.channel())
             .identify(token)
             .whenCompleteAsync(
@@ -384,7 +384,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
     if (isLast || completeBytes > 0) {
       stopRequestTimeout();
       awaitsReader = true;
-      var unused =
+      var _ =
           reader
               .onPart(takeBody(isLast ? body.readableBytes() : completeBytes), isLast)
               .thenRunAsync(() -> onPartConsumed(ctx), ctx.executor());
@@ -438,7 +438,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
   private void reject(ChannelHandlerContext ctx, HttpResponseStatus status) {
     isClosing = true;
     if (current != null) {
-      var unused = ctx.close(); // The response may have begun.
+      var _ = ctx.close(); // The response may have begun.
       return;
     }
     DefaultFullHttpResponse response =
@@ -455,7 +455,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
     if (!(message instanceof HttpObject)) {
       ReferenceCountUtil.release(message);
-      var unused = ctx.close(promise);
+      var _ = ctx.close(promise);
       return;
     }
     ChannelPromise written = promise.unvoid();
@@ -466,7 +466,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
     if (message instanceof LastHttpContent) {
       written.addListener(sent -> onResponseSent(ctx));
     }
-    var unused = ctx.write(message, written);
+    var _ = ctx.write(message, written);
   }
 
   /** Closes the connection if the client reads a large response too slowly, because the response occupies memory. */
@@ -477,7 +477,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
     long seconds = REQUEST_SECONDS_MAX + bytes / RESPONSE_BYTES_PER_SECOND_MIN;
     Runnable close =
         () -> {
-          var unused = ctx.close();
+          var _ = ctx.close();
         };
     ScheduledFuture<?> timeout = ctx.executor().schedule(close, seconds, TimeUnit.SECONDS);
     written.addListener(sent -> timeout.cancel(false));
@@ -487,7 +487,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
   @Override
   public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
     if (current == null || isClosing) {
-      var unused = ctx.close(promise);
+      var _ = ctx.close(promise);
       return;
     }
     isClosing = true;
@@ -499,7 +499,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
     releaseBody(); // The rest of a stream of requests is discarded.
     memory.set(0);
     if (isClosing) {
-      var unused = ctx.close();
+      var _ = ctx.close();
     } else {
       startRequestTimeout(ctx);
       // Continue in a new task. A direct call would make the stack grow with each pipelined
@@ -527,7 +527,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
     } else if ((current == null && !awaitsMemory) || hasUnsentOutput(ctx)) {
       // Close the connection only in these cases: an open response stream may be idle indefinitely
       // while there is nothing to send.
-      var unused = ctx.close();
+      var _ = ctx.close();
     }
   }
 
@@ -538,7 +538,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
   private void onInputShutdown(ChannelHandlerContext ctx) {
     isClosing = true;
     if (current == null) {
-      var unused = ctx.close();
+      var _ = ctx.close();
     } else {
       startRequestTimeout(ctx);
       current.onDisconnect();
@@ -572,6 +572,6 @@ public final class HttpConnection extends ChannelDuplexHandler {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    var unused = ctx.close();
+    var _ = ctx.close();
   }
 }

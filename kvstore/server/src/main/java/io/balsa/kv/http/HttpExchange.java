@@ -238,7 +238,7 @@ public final class HttpExchange {
         .set(HttpHeaderNames.LOCATION, target)
         .setInt(HttpHeaderNames.CONTENT_LENGTH, 0);
     addHeaders(response.headers());
-    var unused = channel.writeAndFlush(response, channel.voidPromise());
+    var _ = channel.writeAndFlush(response, channel.voidPromise());
   }
 
   /** Begins a chunked response. In HTTP/1.0, which has no chunks, closing the connection ends the response. */
@@ -248,7 +248,7 @@ public final class HttpExchange {
     addHeaders(response.headers());
     HttpUtil.setTransferEncodingChunked(
         response, head.protocolVersion().equals(HttpVersion.HTTP_1_1));
-    var unused = channel.writeAndFlush(response, channel.voidPromise());
+    var _ = channel.writeAndFlush(response, channel.voidPromise());
   }
 
   /**
@@ -272,7 +272,7 @@ public final class HttpExchange {
   }
 
   public void endStream() {
-    var unused = channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT, channel.voidPromise());
+    var _ = channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT, channel.voidPromise());
   }
 
   /** Whether the client asks to turn the connection into a WebSocket. */

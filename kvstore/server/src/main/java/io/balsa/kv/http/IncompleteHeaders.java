@@ -101,7 +101,7 @@ public final class IncompleteHeaders extends ChannelInboundHandlerAdapter {
       reservedBytes = needed;
       if (needed > bytesMax || !memory.tryExtend(COPIES * needed)) {
         ClientSession.of(ctx.channel()).onInputRefused(ctx.channel());
-        var unused = ctx.close();
+        var _ = ctx.close();
       }
     } else if (reservedBytes > 0) {
       reservedBytes = 0;

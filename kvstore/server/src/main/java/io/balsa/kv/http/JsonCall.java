@@ -209,7 +209,7 @@ abstract class JsonCall implements CallTransport {
       if (rpc.isUnary()) {
         singleResponse = response;
       } else if (!isClosed) {
-        var unused =
+        var _ =
             write(JsonResponses.ofStream(decode(response), alloc))
                 .whenComplete((sent, failure) -> run(failure == null ? this::onSent : this::end));
       }

@@ -36,7 +36,7 @@ public final class MetricsEndpoint implements HttpHandler {
 
   @Override
   public void handle(HttpExchange exchange) {
-    var unused =
+    var _ =
         lane.run(() -> scrape(exchange))
             .exceptionally(failure ->
                 HttpReply.text(

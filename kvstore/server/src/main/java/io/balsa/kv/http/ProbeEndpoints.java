@@ -77,7 +77,7 @@ public final class ProbeEndpoints {
   private static void respond(HttpExchange exchange, List<Check> checks) {
     List<String> excluded = exchange.parameters().getOrDefault("exclude", List.of());
     boolean verbose = exchange.parameters().containsKey("verbose");
-    var unused =
+    var _ =
         run(checks.stream().filter(check -> !excluded.contains(check.name())).toList())
             .thenAccept(results -> exchange.respond(response(results, verbose)));
   }

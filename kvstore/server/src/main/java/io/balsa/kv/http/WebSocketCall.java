@@ -90,14 +90,14 @@ final class WebSocketCall extends JsonCall {
   /** Sends the response and closes the WebSocket. The call is released when the connection has closed. */
   @Override
   void respond(ByteBuf json) {
-    var unused = writeMessage(json);
+    var _ = writeMessage(json);
     finish(CallStatus.OK);
   }
 
   @Override
   void finish(CallStatus status) {
     if (!status.isOk()) {
-      var unused = write(JsonResponses.failureOfStream(status, alloc));
+      var _ = write(JsonResponses.failureOfStream(status, alloc));
     }
     socket()
         .writeAndFlush(new CloseWebSocketFrame(WebSocketCloseStatus.NORMAL_CLOSURE))
@@ -135,7 +135,7 @@ final class WebSocketCall extends JsonCall {
       if (event instanceof HandshakeComplete) {
         run(WebSocketCall.this::start);
       } else if (event instanceof IdleStateEvent && HttpConnection.hasUnsentOutput(ctx)) {
-        var unused = ctx.close();
+        var _ = ctx.close();
       } else {
         super.userEventTriggered(ctx, event);
       }
@@ -168,7 +168,7 @@ final class WebSocketCall extends JsonCall {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-      var unused = ctx.close();
+      var _ = ctx.close();
     }
   }
 }

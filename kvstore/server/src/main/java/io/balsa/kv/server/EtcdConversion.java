@@ -104,7 +104,7 @@ final class EtcdConversion {
 
   private void convert(StoppedMember source, MemberIdentity identity, List<String> fingerprint)
       throws WalException, BboltException {
-    try (Closeable unused = lockStaging()) {
+    try (var _ = lockStaging()) {
       try {
         deleteUnfinished();
         discardEarlierConversion();

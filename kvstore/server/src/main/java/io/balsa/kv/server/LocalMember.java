@@ -358,7 +358,7 @@ public final class LocalMember {
     // An initial member without a cluster bootstraps one, as etcd's flags ask. MemberBootstrap has
     // checked that no peer's member list contradicts this.
     if (self.origin().isFounder() && node.identity().cluster() == 0) {
-      var unused =
+      var _ =
           host.cluster()
               .thenAccept(
                   cluster -> initialMembers.onBootstrapped(self.member().toNodeId(), cluster));
@@ -420,7 +420,7 @@ public final class LocalMember {
   }
 
   private void completeWhenStopped() {
-    var unused =
+    var _ =
         engine
             .membership()
             .removed()
@@ -434,13 +434,13 @@ public final class LocalMember {
               }
               stopped.completeExceptionally(new RemovedException(config.dataDir()));
             });
-    var unusedEnd = engine.context().node().stopped().thenRun(() -> stopped.complete(null));
+    var _ = engine.context().node().stopped().thenRun(() -> stopped.complete(null));
     engine.failures().forEach(this::stopIfFails);
     stopIfFails(ForceNewCluster.failWithoutMajority(config, engine.context()));
   }
 
   private void stopIfFails(CompletableFuture<Void> component) {
-    var unused = component.exceptionally(this::stopAfter);
+    var _ = component.exceptionally(this::stopAfter);
   }
 
   /**

@@ -296,7 +296,7 @@ final class MemberBootstrap {
 
   private static void await(RaftRuntime runtime, CompletableFuture<?> event, Duration timeout) {
     try {
-      var unused = runtime.await(event, timeout);
+      var _ = runtime.await(event, timeout);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartupException("interrupted while querying the other members", e);

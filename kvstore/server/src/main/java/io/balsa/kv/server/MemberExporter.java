@@ -10,7 +10,6 @@ import io.balsa.kv.snapshot.SnapshotHash;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.PublishedState;
-import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.EntryId;
 import java.io.IOException;
@@ -48,7 +47,7 @@ public final class MemberExporter {
    */
   public Result export(Path dataDir, Optional<Path> walDir, Path file) throws IOException {
     StoppedMemberState.requireMember(Disk.ofSystem(), dataDir);
-    var unusedLog = DataDirectory.requireLog(Disk.ofSystem(), dataDir, walDir);
+    var _ = DataDirectory.requireLog(Disk.ofSystem(), dataDir, walDir);
     StoppedMemberState member = new StoppedMemberState(Disk.ofSystem(), dataDir, walDir);
     member.recoverInto(stateCopy, config);
     StoppedMemberState.Recovered end = member.recovered();
@@ -68,7 +67,7 @@ public final class MemberExporter {
   private static long write(KvStateMachine state, MemberList members, Path file)
       throws IOException {
     PublishedState last = state.retain();
-    try (StoreSnapshot unused = last.snapshot();
+    try (var _ = last.snapshot();
         SnapshotDownload out = SnapshotDownload.to(file);
         InputStream database =
             BboltEncoder.measure(EtcdExport.buckets(last, members.members()), () -> {}).open()) {

@@ -167,7 +167,7 @@ public final class MemberRestorer {
    */
   public Path check(Options options) throws IOException {
     Path target = config(options).dataDir().toAbsolutePath().normalize();
-    Revisions unused = Revisions.of(options, StateSource.USUAL_BUMP);
+    var _ = Revisions.of(options, StateSource.USUAL_BUMP);
     rejectExisting(target);
     return target;
   }

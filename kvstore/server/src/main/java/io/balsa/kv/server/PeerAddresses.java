@@ -135,7 +135,7 @@ final class PeerAddresses {
           "the directory has new peer URLs; contacting only {} until the cluster has recorded them",
           config.initialCluster().peerUrls());
     }
-    var unusedUpdate = engine.ready().thenRun(() -> hasMissedUpdate = false);
+    var _ = engine.ready().thenRun(() -> hasMissedUpdate = false);
     RaftNode<?> node = engine.context().node();
     RaftRuntime.Lane lane = engine.context().runtime().lane("kv-addresses");
     resources.add("the addresses of the peers", lane::close);
@@ -151,7 +151,7 @@ final class PeerAddresses {
             settle();
           }
         };
-    var unused = engine.ready().thenRun(() -> lane.repeat(config.raft().electionTimeout(), check));
+    var _ = engine.ready().thenRun(() -> lane.repeat(config.raft().electionTimeout(), check));
   }
 
   /**

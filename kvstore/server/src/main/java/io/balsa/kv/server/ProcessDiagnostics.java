@@ -33,7 +33,7 @@ record ProcessDiagnostics(ServerConfig config, MemberMetrics metrics)
       case VERSIONS -> versions();
       case FLAGS -> config.shownFlags().get();
       case THREADS -> {
-        var unused = program();
+        var _ = program();
         // Omit the owners of locks, because listing them would pause the member for a walk of its
         // heap.
         yield DebugPages.threadDump();

@@ -167,7 +167,7 @@ final class SelfRepair {
         Duration round = config.raft().electionTimeout().multipliedBy(2);
         do {
           for (URI peer : others) {
-            var unused =
+            var _ =
                 new PeerPortClient(port)
                     .requestMembers(peer, true, timeout)
                     .thenAccept(diagnosis::add);

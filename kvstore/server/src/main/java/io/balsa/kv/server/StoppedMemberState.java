@@ -25,7 +25,6 @@ import io.balsa.raft.protocol.replication.Progress;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.SnapshotStore;
 import java.io.BufferedInputStream;
-import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -108,7 +107,7 @@ public final class StoppedMemberState implements StateSource {
   void recoverInto(Path directory, KvStateConfig config) throws IOException {
     requireMember(disk, dataDir);
     Path scratch = directory.resolveSibling("source");
-    try (Closeable unused = DataDirectory.lockForReading(dataDir)) {
+    try (var _ = DataDirectory.lockForReading(dataDir)) {
       addRecordedDamage();
       Optional<Path> log = findLog();
       rejectNewerEtcdFiles(log);
@@ -124,7 +123,7 @@ public final class StoppedMemberState implements StateSource {
           throw new DataCorruptionException(String.join("; ", problems));
         }
         endCheck.accept(state.timeline(), state.lastApplied());
-        var unusedHash = state.hashOfRows(); // verifies the checksums of all rows
+        var _ = state.hashOfRows(); // verifies the checksums of all rows
         state.flush();
         applied = state.applied();
       }
@@ -276,7 +275,7 @@ public final class StoppedMemberState implements StateSource {
     while (state.lastApplied().index() < log.lastIndex()) {
       List<Entry> entries =
           audit.read(GROUP, state.lastApplied().index() + 1, log.lastIndex() + 1, BATCH_BYTES);
-      var unused =
+      var _ =
           state.applyAll(
               entries.stream().filter(entry -> entry.kind() == Entry.Kind.COMMAND).toList(),
               entries.get(entries.size() - 1).id());

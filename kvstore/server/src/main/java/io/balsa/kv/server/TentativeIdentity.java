@@ -121,7 +121,7 @@ final class TentativeIdentity {
             TIMEOUT,
             () -> {
               if (member.node().identity().cluster() == 0) {
-                var unused = ask(found);
+                var _ = ask(found);
                 askLater(member, found);
               }
             });

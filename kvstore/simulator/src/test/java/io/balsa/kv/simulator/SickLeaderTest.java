@@ -64,7 +64,7 @@ final class SickLeaderTest {
     }
     PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFrom(new byte[1000])).build();
     for (int i = 0; i < 30; i++) {
-      var unused = client.call(Rpc.PUT, put);
+      var _ = client.call(Rpc.PUT, put);
       world.sleep(100 * MILLI);
     }
     assertRenewed();

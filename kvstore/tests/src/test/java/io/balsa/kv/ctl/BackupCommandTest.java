@@ -336,11 +336,11 @@ final class BackupCommandTest {
     try (Cluster cluster = TestClusters.stopped(dir.resolve("moving"), 1)) {
       ClusterMember member = cluster.member(0);
       restoreInto(member);
-      try (KvServer unused = start(cluster, archive())) {
+      try (var _ = start(cluster, archive())) {
         awaitSnapshot(cluster, archive(), 1_000_000_006);
       }
       whileStopped.run();
-      try (KvServer unused = start(cluster, next)) {
+      try (var _ = start(cluster, next)) {
         return Ctl.expectSuccess("backup", "claim", "--endpoints=" + member.endpoint());
       }
     }

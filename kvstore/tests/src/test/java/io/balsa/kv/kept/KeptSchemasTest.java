@@ -193,7 +193,7 @@ final class KeptSchemasTest {
 
   private static boolean isAccepted(String argument) {
     try {
-      var unused = Flags.parse(List.of(argument), new TreeMap<>());
+      var _ = Flags.parse(List.of(argument), new TreeMap<>());
       return true;
     } catch (UsageException e) {
       return false;

@@ -82,7 +82,7 @@ final class LibraryRecorder {
     runtime.join(runtime.join(locks.acquire("released")).release());
     runtime.join(locks.acquirePermit("semaphore", 2));
     CompletableFuture<LockHold> elected = new CompletableFuture<>();
-    var unused = locks.elect("election" + round, "candidate" + round, elected::complete);
+    var _ = locks.elect("election" + round, "candidate" + round, elected::complete);
     runtime.join(elected);
     lastToken = runtime.join(locks.acquire("lock" + round)).token();
     client.admin().createGroup("created" + round);

@@ -30,7 +30,7 @@ record LogTail(Set<KvCommand.BodyCase> kinds, Checkpoint end) {
           log.read(GroupId.DEFAULT, state.lastApplied().index() + 1, last + 1, Long.MAX_VALUE);
       List<Entry> commands =
           entries.stream().filter(entry -> entry.kind() == Entry.Kind.COMMAND).toList();
-      var unused = state.applyAll(commands, entries.get(entries.size() - 1).id());
+      var _ = state.applyAll(commands, entries.get(entries.size() - 1).id());
       return new LogTail(
           commands.stream()
               .map(command -> CommandCodec.decode(command.payload()).getBodyCase())

@@ -124,8 +124,7 @@ final class StoreRecorder {
     var learner =
         MemberAddRequest.newBuilder().addPeerURLs("http://localhost:9").setIsLearner(true).build();
     long removed = client.cluster().memberAdd(learner).getMember().getID();
-    var unused =
-        client.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(removed).build());
+    var _ = client.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(removed).build());
     var unusedToo = client.cluster().memberAdd(learner);
   }
 

@@ -253,7 +253,7 @@ class LeaseServiceTest {
   @Test
   void renewalsAreAnsweredInOrderIncludingUnknownLeases() throws Exception {
     for (long id = 1; id <= 300; id++) {
-      var unused = leader.stub().leaseGrant(grant(id, 10 + id));
+      var _ = leader.stub().leaseGrant(grant(id, 10 + id));
     }
     long[] ids = LongStream.rangeClosed(1, 600).map(i -> i % 2 == 0 ? 9_999 : i / 2 + 1).toArray();
     for (Member member : List.of(leader, follower)) {
@@ -275,7 +275,7 @@ class LeaseServiceTest {
             .setKey(ByteString.copyFromUtf8("k"))
             .setLease(granted.getID())
             .build();
-    var unused = log.append(CommandCodec.encode(KvCommand.newBuilder().setPut(put)));
+    var _ = log.append(CommandCodec.encode(KvCommand.newBuilder().setPut(put)));
     LeaseTimeToLiveRequest.Builder request = LeaseTimeToLiveRequest.newBuilder().setID(7);
     LeaseTimeToLiveResponse withoutKeys = follower.stub().leaseTimeToLive(request.build());
     assertThat(withoutKeys.getTTL()).isBetween(90L, 100L);
@@ -291,7 +291,7 @@ class LeaseServiceTest {
 
   @Test
   void grantFailsWhileMemoryForLeasesIsUsedUp() {
-    var unused = leader.stub().leaseGrant(grant(1, 60));
+    var _ = leader.stub().leaseGrant(grant(1, 60));
     assertThat(leaseMemory.used()).isEqualTo(MemoryPlan.LEASE_BYTES);
     try (MemoryBudget.Reservation others = leaseMemory.open()) {
       others.set(leaseMemory.bytesMax() - MemoryPlan.LEASE_BYTES);
@@ -338,7 +338,7 @@ class LeaseServiceTest {
 
   @Test
   void restoredLeasesAreCounted() {
-    var unused = leader.stub().leaseGrant(grant(1, 60));
+    var _ = leader.stub().leaseGrant(grant(1, 60));
     MemoryBudget afterRestart = new MemoryBudget(1 << 20);
     LeaseLimit restarted =
         new LeaseLimit(state.leases(), afterRestart, () -> Long.MAX_VALUE, bytes -> {});
@@ -350,7 +350,7 @@ class LeaseServiceTest {
   @Test
   void followerListsAllLeases() {
     for (long id : new long[] {5, 3, 4}) {
-      var unused = leader.stub().leaseGrant(grant(id, 100));
+      var _ = leader.stub().leaseGrant(grant(id, 100));
     }
     assertThat(follower.stub().leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesList())
         .extracting(LeaseStatus::getID)
@@ -361,7 +361,7 @@ class LeaseServiceTest {
   void leaderListsLeasesByRemainingTtl() {
     long[] ttls = {300, 100, 200};
     for (int i = 0; i < ttls.length; i++) {
-      var unused = leader.stub().leaseGrant(grant(i + 1, ttls[i]));
+      var _ = leader.stub().leaseGrant(grant(i + 1, ttls[i]));
     }
     assertThat(leader.stub().leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesList())
         .extracting(LeaseStatus::getID)
@@ -370,7 +370,7 @@ class LeaseServiceTest {
 
   @Test
   void renewalIsRetriedUntilLeaderIsElected() throws Exception {
-    var unused = leader.stub().leaseGrant(grant(7, 100));
+    var _ = leader.stub().leaseGrant(grant(7, 100));
     leader.setLeader(false);
     CompletableFuture<List<LeaseKeepAliveResponse>> renewal =
         CompletableFuture.supplyAsync(() -> {
@@ -388,7 +388,7 @@ class LeaseServiceTest {
 
   @Test
   void callDoesNotWaitForFormerLeader() throws Exception {
-    var unused = leader.stub().leaseGrant(grant(7, 100));
+    var _ = leader.stub().leaseGrant(grant(7, 100));
     leader.replica.holdBarriers(true);
     var answer =
         LeaseGrpc.newFutureStub(follower.channel)
@@ -404,7 +404,7 @@ class LeaseServiceTest {
 
   @Test
   void renewalIsCheckedAgainstUsersThatLeaderAppliesDuringConfirmation() throws Exception {
-    var unused = leader.stub().leaseGrant(grant(7, 100));
+    var _ = leader.stub().leaseGrant(grant(7, 100));
     assertThat(keepAlive(follower, 7)).hasSize(1);
     leader.replica.holdBarriers(true);
     FutureTask<?> renewal = new FutureTask<>(() -> keepAlive(follower, 7));
@@ -414,7 +414,7 @@ class LeaseServiceTest {
     }
     AuthCommandBuilders.rootAndEnable()
         .forEach(change -> {
-          var unusedResult = log.append(CommandCodec.encode(change));
+          var _ = log.append(CommandCodec.encode(change));
         });
     leader.replica.holdBarriers(false);
     assertThatThrownBy(renewal::get).hasMessageContaining("user name is empty");
@@ -435,7 +435,7 @@ class LeaseServiceTest {
     assertFails(
         () -> {
           try {
-            var unused = keepAlive(follower, 7);
+            var _ = keepAlive(follower, 7);
           } catch (Exception e) {
             throw Status.fromThrowable(e).asRuntimeException();
           }
@@ -455,7 +455,7 @@ class LeaseServiceTest {
             revoked.complete(id);
           }
         });
-    var unused = leader.stub().leaseGrant(grant(7, 2));
+    var _ = leader.stub().leaseGrant(grant(7, 2));
     assertThat(revoked.get(20, TimeUnit.SECONDS)).isEqualTo(7);
   }
 }

@@ -10,7 +10,6 @@ import io.balsa.kv.etcd.wal.EntryTranslator;
 import io.balsa.kv.etcd.wal.EtcdWal;
 import io.balsa.kv.proto.command.FollowedAuth;
 import io.balsa.kv.state.KvFixture;
-import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.testkit.cluster.Cluster;
@@ -94,7 +93,7 @@ class EtcdLogReplayTest {
           next -> {
             Entry entry = translator.translate(next);
             if (entry.kind() == Entry.Kind.COMMAND) {
-              KvResult unused = state.apply(entry.id(), entry.payload());
+              var _ = state.apply(entry.id(), entry.payload());
             }
           });
     }

@@ -96,7 +96,7 @@ final class RandomEtcdWrites extends RandomRequests {
   int send(int requests) {
     for (int i = 0; i < requests; i++) {
       try {
-        var unused = random.nextInt(10) == 0 ? changeUsers() : changeData();
+        var _ = random.nextInt(10) == 0 ? changeUsers() : changeData();
       } catch (StatusRuntimeException refusal) {
         assertThat(refusal.getStatus().getCode())
             .as("%s", refusal)

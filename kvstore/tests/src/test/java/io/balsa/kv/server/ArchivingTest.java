@@ -88,7 +88,7 @@ final class ArchivingTest {
   private void assertArchived(long revision, Optional<Path> key) throws IOException {
     try (KvStateMachine state =
         KvStateMachine.open(dir.resolve("state"), KvStateConfig.of(MemoryPlan.DEFAULT, -1))) {
-      var unused = ArchiveLocation.open(url(), key).readLatest().restore(state, LogPoint.LATEST);
+      var _ = ArchiveLocation.open(url(), key).readLatest().restore(state, LogPoint.LATEST);
       assertThat(Checkpoint.of(state).revision()).isEqualTo(revision);
     }
   }
@@ -223,7 +223,7 @@ final class ArchivingTest {
       member.stop();
       Trees.copy(member.dataDir(), dir.resolve("behind"));
       member.start();
-      var unusedRevision = member.client().put("order", "1").join();
+      var _ = member.client().put("order", "1").join();
       member.stop();
       Ctl.expectSuccess(
           "snapshot",
@@ -312,7 +312,7 @@ final class ArchivingTest {
 
   private static void put(ClusterMember member, int times) {
     for (int i = 0; i < times; i++) {
-      var unused = member.client().put("key", "value").join();
+      var _ = member.client().put("key", "value").join();
     }
   }
 

@@ -194,7 +194,7 @@ final class AuthClusterTest {
 
   @Test
   void roleChangeAppliesOnAllMembersOnceAcknowledged() throws Exception {
-    Client unused = enableAuth();
+    var _ = enableAuth();
     Client root = at(0, "root");
     List<Client> adas = List.of(at(0, "ada"), at(1, "ada"), at(2, "ada"));
     for (int round = 0; round < 10; round++) {
@@ -229,7 +229,7 @@ final class AuthClusterTest {
 
   @Test
   void tokenIsValidOnEveryMemberAndSurvivesItsIssuer() throws Exception {
-    Client unused = enableAuth();
+    var _ = enableAuth();
     int leader = cluster.awaitLeader().number();
     List<ManagedChannel> ports = List.of(channel(0), channel(1), channel(2));
     String token = "";

@@ -8,7 +8,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -112,7 +111,7 @@ final class BalsaMainTest {
                   .formatted(own, silentPeer.getLocalPort()),
               "--initial-cluster-state=existing");
       silentPeer.setSoTimeout(100_000);
-      try (Socket unused = silentPeer.accept()) {
+      try (var _ = silentPeer.accept()) {
         process.toHandle().destroy();
         assertThat(process.waitFor()).as(output(process)).isZero();
       } finally {

@@ -178,7 +178,7 @@ final class ClientMemoryTest {
   private static String logIn(AuthClient client) {
     client.auth().userAdd(AuthUserAddRequest.newBuilder().setName("u").setPassword("p").build());
     client.grantRole("u", "root");
-    var unused = client.enableAuth();
+    var _ = client.enableAuth();
     return client.logIn("u", "p");
   }
 

@@ -26,7 +26,7 @@ final class ConvertedLogTest {
   @Test
   void onlyFirstIdentityAndCommitHintAreStoredWithoutTheMarker() {
     LogStore stored = new MemoryLogStore();
-    var unused = stored.open(GROUP);
+    var _ = stored.open(GROUP);
     stored.persist(batch(new HardState(2, NO_VOTE)));
     LogStore log =
         new ConvertedLog(
@@ -35,7 +35,7 @@ final class ConvertedLogTest {
               throw new StartupException("can't mark");
             });
     assertThat(log.readIdentity()).isEmpty();
-    var unusedAgain = log.open(GROUP);
+    var _ = log.open(GROUP);
     HardState hinted = new HardState(2, NO_VOTE, EntryId.ZERO, new EntryId(1, 1));
 
     log.writeIdentity(Bytes.utf8("first"));

@@ -83,7 +83,7 @@ final class DiagnosticsTest {
   @Test
   void slowRequestsAndCommandsAreLogged() {
     client.put("slow", "secret");
-    var unused = client.get("slow");
+    var _ = client.get("slow");
     cluster.await(() -> hasWarning("request took too long: etcdserverpb.KV/Range took "));
     assertThat(warnings.list)
         .extracting(ILoggingEvent::getFormattedMessage)
@@ -173,7 +173,7 @@ final class DiagnosticsTest {
     headers.put(
         Metadata.Key.of("traceparent", Metadata.ASCII_STRING_MARSHALLER),
         "00-" + TRACE + "-00f067aa0ba902b7-01");
-    var unused =
+    var _ =
         KVGrpc.newBlockingStub(client.channel())
             .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
             .range(RangeRequest.newBuilder().setKey(MemberClient.ZERO).build());

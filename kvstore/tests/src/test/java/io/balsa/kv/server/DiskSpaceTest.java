@@ -286,7 +286,7 @@ final class DiskSpaceTest {
   }
 
   private static void compact(MemberClient client, long revision) {
-    var unused =
+    var _ =
         client
             .kv()
             .compact(

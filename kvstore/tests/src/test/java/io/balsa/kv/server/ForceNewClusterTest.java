@@ -106,7 +106,7 @@ final class ForceNewClusterTest {
       first.start(FORCE);
       ClusterMember added = cluster.newMember();
       try (MemberClient client = new MemberClient(cluster, 0)) {
-        var unused = client.memberAdd(added.peerUrl(), false);
+        var _ = client.memberAdd(added.peerUrl(), false);
       }
       added.start(ClusterMember.JOIN);
       cluster.await(() -> first.server().node().status().membership().voters().size() == 2);
@@ -139,7 +139,7 @@ final class ForceNewClusterTest {
     cluster.exclude(cluster.member(2));
     int added = cluster.newMember().number();
     try (MemberClient member = new MemberClient(cluster, 0)) {
-      var unused = member.memberAdd(cluster.member(added).peerUrl(), false);
+      var _ = member.memberAdd(cluster.member(added).peerUrl(), false);
     }
     cluster.member(added).launch(ClusterMember.JOIN);
     cluster.member(added).awaitReady();

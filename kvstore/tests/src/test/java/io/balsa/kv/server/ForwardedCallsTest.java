@@ -55,7 +55,7 @@ final class ForwardedCallsTest {
         MemberClient atLeader = new MemberClient(cluster, cluster.awaitLeader().number())) {
       long lease = atLeader.grant(60);
       ByteString key = ByteString.copyFromUtf8("k");
-      var unused = atLeader.kv().put(PutRequest.newBuilder().setKey(key).setLease(lease).build());
+      var _ = atLeader.kv().put(PutRequest.newBuilder().setKey(key).setLease(lease).build());
       var request = LeaseTimeToLiveRequest.newBuilder().setID(lease).setKeys(true).build();
       var response = atFollower.lease().leaseTimeToLive(request);
       assertThat(response.getGrantedTTL()).isEqualTo(60);
@@ -68,7 +68,7 @@ final class ForwardedCallsTest {
     int follower = follower();
     long id = MemberId.of(cluster.member(follower).server().node().status().self()).value();
     try (MemberClient client = new MemberClient(cluster, follower)) {
-      var unused =
+      var _ =
           AdminGrpc.newBlockingStub(client.channel())
               .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(id).build());
       assertThat(cluster.awaitLeader().number()).isEqualTo(follower);

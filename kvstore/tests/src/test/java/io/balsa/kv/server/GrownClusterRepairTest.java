@@ -33,7 +33,7 @@ final class GrownClusterRepairTest {
       ServerConfig firstFlags = grown.member(0).config();
       try (MemberClient client = new MemberClient(grown, 0)) {
         for (int i = 1; i < 3; i++) {
-          var unused = client.memberAdd(grown.newMember().peerUrl(), false);
+          var _ = client.memberAdd(grown.newMember().peerUrl(), false);
           grown.member(i).launch(ClusterMember.JOIN);
           grown.member(i).awaitReady();
         }
@@ -62,7 +62,7 @@ final class GrownClusterRepairTest {
       first.start();
       for (int i = 1; i < 4; i++) {
         try (MemberClient client = new MemberClient(grown, 0)) {
-          var unused = client.memberAdd(grown.newMember().peerUrl(), false);
+          var _ = client.memberAdd(grown.newMember().peerUrl(), false);
         }
         grown.member(i).launch(ClusterMember.JOIN);
         grown.member(i).awaitReady();
@@ -119,7 +119,7 @@ final class GrownClusterRepairTest {
         TestClusters.start(dir, 1, "--heartbeat-interval=50", "--election-timeout=500")) {
       ServerConfig firstFlags = grown.member(0).config();
       try (MemberClient client = new MemberClient(grown, 0)) {
-        var unused = client.memberAdd(grown.newMember().peerUrl(), false);
+        var _ = client.memberAdd(grown.newMember().peerUrl(), false);
       }
       grown.member(1).launch(ClusterMember.JOIN);
       grown.member(1).awaitReady();

@@ -28,7 +28,7 @@ final class LaggingMember {
     try (MemberClient client = new MemberClient(cluster, follower)) {
       // Connects, and lets the follower apply all earlier changes.
       new AuthClient(client.channel()).auth().authStatus(AuthStatusRequest.getDefaultInstance());
-      var unused =
+      var _ =
           node.queryApplied(applied -> {
             held.complete(null);
             return released.join();

@@ -56,7 +56,7 @@ final class LockFailoverTest {
   }
 
   private static void unlock(MemberClient client, ByteString key) {
-    var unused = client.lock().unlock(UnlockRequest.newBuilder().setKey(key).build());
+    var _ = client.lock().unlock(UnlockRequest.newBuilder().setKey(key).build());
   }
 
   private static LockRequest request(long lease) {

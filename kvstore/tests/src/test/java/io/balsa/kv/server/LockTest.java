@@ -97,7 +97,7 @@ final class LockTest {
               assertThat(holders.incrementAndGet()).isEqualTo(1);
               turns.incrementAndGet();
               assertThat(holders.decrementAndGet()).isZero();
-              var unused =
+              var _ =
                   client.lock().unlock(UnlockRequest.newBuilder().setKey(locked.getKey()).build());
             }
           });
@@ -114,7 +114,7 @@ final class LockTest {
   void revokedOrExpiredLeaseReleasesLock() throws Exception {
     long revoked = clients.get(0).grant(60);
     long expiring = clients.get(1).grant(2);
-    var unused = clients.get(0).lock().lock(request("lease", revoked));
+    var _ = clients.get(0).lock().lock(request("lease", revoked));
     ListenableFuture<LockResponse> second = lockAsync(1, "lease", expiring, 2);
     ListenableFuture<LockResponse> third = lockAsync(2, "lease", clients.get(2).grant(60), 3);
     clients.get(2).revoke(revoked);
@@ -163,7 +163,7 @@ final class LockTest {
 
   @Test
   void timedOutWaiterLeavesQueue() throws Exception {
-    var unused = clients.get(0).lock().lock(request("deadline", clients.get(0).grant(60)));
+    var _ = clients.get(0).lock().lock(request("deadline", clients.get(0).grant(60)));
     assertFails(
         () ->
             clients
@@ -178,7 +178,7 @@ final class LockTest {
 
   @Test
   void waiterFailsImmediatelyWhenLeaseIsRevoked() throws Exception {
-    var unused = clients.get(0).lock().lock(request("lost", clients.get(0).grant(60)));
+    var _ = clients.get(0).lock().lock(request("lost", clients.get(0).grant(60)));
     long lease = clients.get(1).grant(60);
     ListenableFuture<LockResponse> waiting = lockAsync(1, "lost", lease, 2);
     clients.get(2).revoke(lease);

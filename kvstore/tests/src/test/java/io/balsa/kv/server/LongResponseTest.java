@@ -52,7 +52,7 @@ final class LongResponseTest {
       values.add(ByteString.copyFrom(value));
       PutRequest put =
           PutRequest.newBuilder().setKey(key).setValue(values.get(values.size() - 1)).build();
-      var unused = client.kv().put(put);
+      var _ = client.kv().put(put);
     }
   }
 
@@ -92,7 +92,7 @@ final class LongResponseTest {
     String cachedRanges = "balsa_cache_bytes{kind=\"ranges\"} ";
     assertThat(metrics()).contains(cachedRanges + "0");
     for (int key = 0; key < 1000; key++) {
-      var unused = client.put("small/" + key, "v");
+      var _ = client.put("small/" + key, "v");
     }
     assertThat(client.kv().range(ALL).getKvsCount()).isEqualTo(values.size() + 1000);
     assertThat(metrics()).contains(cachedRanges).doesNotContain(cachedRanges + "0");

@@ -71,7 +71,7 @@ final class MemberChangesTest {
     CompletableFuture<Void> writing =
         CompletableFuture.runAsync(() -> {
           while (!stopWriting.get()) {
-            long unused = client(0).put("k/" + written.get(), "v" + written.get());
+            var _ = client(0).put("k/" + written.get(), "v" + written.get());
             written.incrementAndGet();
           }
         });
@@ -96,7 +96,7 @@ final class MemberChangesTest {
   @Test
   void strictCheckProtectsQuorumUntilFailedMemberIsReplaced() throws Exception {
     cluster = TestClusters.start(dir, 3, "--strict-reconfig-check=true");
-    long unused = client(0).put("k", "v");
+    var _ = client(0).put("k", "v");
     long dead = id(2);
     cluster.member(2).stop();
     assertFails(KvError.UNHEALTHY_CLUSTER, () -> client(0).memberAdd("http://127.0.0.1:1", false));
@@ -146,7 +146,7 @@ final class MemberChangesTest {
   @Test
   void learnerIsPromotedOnlyAfterCatchingUp() throws Exception {
     start(1);
-    long unused = client(0).put("k", "v");
+    var _ = client(0).put("k", "v");
     int learner = cluster.newMember().number();
     var added = client(0).memberAdd(cluster.member(learner).peerUrl(), true);
     long id = added.getMember().getID();
@@ -216,7 +216,7 @@ final class MemberChangesTest {
         .hasCauseInstanceOf(RemovedException.class)
         .hasMessageContaining("the member has been permanently removed from the cluster");
     cluster.member(leader).stop();
-    long unused = client(other).put("k", "v");
+    var _ = client(other).put("k", "v");
     assertThat(cluster.awaitLeader().number()).isNotEqualTo(leader);
     assertThatThrownBy(() -> cluster.member(leader).start()).isInstanceOf(RemovedException.class);
     assertFails(KvError.MEMBER_NOT_FOUND, () -> client(other).memberRemove(id));
@@ -267,7 +267,7 @@ final class MemberChangesTest {
     assertThat(client(0).memberUpdate(id, cluster.member(2).peerUrl()).getMembersList()).hasSize(3);
     cluster.member(2).start();
     cluster.member(0).stop();
-    long unused = client(2).put("k", "v"); // succeeds only if members 1 and 2 are connected
+    var _ = client(2).put("k", "v"); // succeeds only if members 1 and 2 are connected
     cluster.member(0).start();
     assertThat(client(0).get("k")).isEqualTo("v");
     assertThat(client(0).memberList(true).getMembersList())
@@ -280,7 +280,7 @@ final class MemberChangesTest {
   @Test
   void clusterRestartsAfterMembershipChanges() throws Exception {
     start(1);
-    long unused = client(0).put("k", "v");
+    var _ = client(0).put("k", "v");
     int second = addVoter(0);
     awaitVoters(2);
     int third = addVoter(second);
@@ -305,7 +305,7 @@ final class MemberChangesTest {
     start(1);
     int unusedSecond = addVoter(0);
     int third = addVoter(0);
-    long unused = client(third).put("k", "v");
+    var _ = client(third).put("k", "v");
     List<Member> before = client(0).memberList(true).getMembersList();
     TestClusters.cutPower(cluster);
     cluster.startAll();
@@ -319,7 +319,7 @@ final class MemberChangesTest {
   void learnerFollowsClusterWhoseMembersWereAllReplaced() throws Exception {
     start(1);
     int learner = cluster.newMember().number();
-    var unused = client(0).memberAdd(cluster.member(learner).peerUrl(), true);
+    var _ = client(0).memberAdd(cluster.member(learner).peerUrl(), true);
     cluster.member(learner).launch(ClusterMember.JOIN);
     cluster.member(learner).awaitReady();
     cluster.member(learner).stop();
@@ -337,7 +337,7 @@ final class MemberChangesTest {
   void newMemberWaitsForItsClusterToStart() throws Exception {
     start(1);
     int added = cluster.newMember().number();
-    var unused = client(0).memberAdd(cluster.member(added).peerUrl(), false);
+    var _ = client(0).memberAdd(cluster.member(added).peerUrl(), false);
     cluster.member(0).stop();
     CompletableFuture<Void> joining;
     try (ServerSocket failing =
@@ -356,7 +356,7 @@ final class MemberChangesTest {
   @Test
   void memberWithTheOnlyCopyIsNotRemoved() throws Exception {
     start(1);
-    long unused = client(0).put("k", "v");
+    var _ = client(0).put("k", "v");
     var added = client(0).memberAdd("http://127.0.0.1:1", false);
     assertFails(KvError.NOT_ENOUGH_STARTED_MEMBERS, () -> client(0).memberRemove(id(0)));
     assertThat(
@@ -404,7 +404,7 @@ final class MemberChangesTest {
   void unstartedMemberDoesNotBlockQuorum() throws Exception {
     cluster = TestClusters.start(dir, 1, "--strict-reconfig-check=true");
     long absent = client(0).memberAdd("http://127.0.0.1:1", false).getMember().getID();
-    long unused = client(0).put("k", "v");
+    var _ = client(0).put("k", "v");
     assertThat(client(0).memberList(true).getMembersList())
         .filteredOn(member -> member.getID() == absent)
         .singleElement()
@@ -432,7 +432,7 @@ final class MemberChangesTest {
           .isTrue();
     }
     assertFails(KvError.TOO_MANY_LEARNERS, () -> client(0).memberAdd("http://127.0.0.1:6", true));
-    long unused = client(0).put("k", "v");
+    var _ = client(0).put("k", "v");
   }
 
   @Test

@@ -84,7 +84,7 @@ public final class MemberClient implements AutoCloseable {
   }
 
   void revoke(long lease) {
-    var unused = lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
+    var _ = lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
   }
 
   List<Long> leases() {
@@ -113,12 +113,12 @@ public final class MemberClient implements AutoCloseable {
 
   void setQuota(String prefix, long bytes) {
     var quota = PrefixQuota.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).setBytes(bytes);
-    var unused = admin().setLimit(SetLimitRequest.newBuilder().setQuota(quota).build());
+    var _ = admin().setLimit(SetLimitRequest.newBuilder().setQuota(quota).build());
   }
 
   void setRate(String client, long callsPerSecond) {
     var rate = RateLimit.newBuilder().setClient(client).setCallsPerSecond(callsPerSecond);
-    var unused = admin().setLimit(SetLimitRequest.newBuilder().setRate(rate).build());
+    var _ = admin().setLimit(SetLimitRequest.newBuilder().setRate(rate).build());
   }
 
   KVGrpc.KVBlockingStub kv() {

@@ -74,11 +74,11 @@ final class MigrationTest {
       grant(source, REUSED_LEASE, 600);
       Path file = dir.resolve("snapshot.db");
       Ctl.expectSuccess("snapshot", "save", file.toString(), "--endpoints=" + sourceUrl);
-      var unusedRevocation =
+      var _ =
           source.lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(REUSED_LEASE).build());
       grant(source, REUSED_LEASE, 3600);
       long lease = grant(source, 0, 3600);
-      var unused =
+      var _ =
           source.kv().put(put("leased", "after the snapshot").toBuilder().setLease(lease).build());
 
       restore(file, standby);
@@ -161,7 +161,7 @@ final class MigrationTest {
       standby.await(() -> target.get("leased").equals("after the snapshot"));
     }
     standby.member(0).stop();
-    var unused = source.kv().put(put("key", "while the standby cluster is down"));
+    var _ = source.kv().put(put("key", "while the standby cluster is down"));
     standby.member(0).start();
     try (MemberClient target = new MemberClient(standby, 0)) {
       standby.await(() -> target.get("key").startsWith("while"));
@@ -243,7 +243,7 @@ final class MigrationTest {
   private static long fill(AuthClient source) {
     grant(source, 0, 3600);
     for (int i = 0; i < 40; i++) {
-      var unused = source.kv().put(put("key" + i % 7, "value" + i));
+      var _ = source.kv().put(put("key" + i % 7, "value" + i));
     }
     return source
         .kv()
@@ -266,7 +266,7 @@ final class MigrationTest {
     int acknowledged = 0;
     try {
       while (true) {
-        var unused = source.kv().put(put("load", Integer.toString(acknowledged + 1)));
+        var _ = source.kv().put(put("load", Integer.toString(acknowledged + 1)));
         acknowledged++;
       }
     } catch (StatusRuntimeException e) {

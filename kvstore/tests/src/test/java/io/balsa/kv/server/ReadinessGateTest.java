@@ -180,7 +180,7 @@ final class ReadinessGateTest {
     try (MemberClient other = new MemberClient(cluster, 1)) {
       cluster.awaitLeader().number();
       other.put("k", "secret");
-      var unused = new AuthClient(other.channel()).enableAuth();
+      var _ = new AuthClient(other.channel()).enableAuth();
     }
     cluster.member(1).stop();
     cluster.member(2).stop();

@@ -165,7 +165,7 @@ final class SelfRepairTest {
     try (MemberClient client = new MemberClient(cluster, 1)) {
       // Give the member an unreachable first URL, so that the leader must try each one.
       List<String> urls = List.of("http://127.0.0.1:1", cluster.member(DAMAGED).peerUrl());
-      var unused =
+      var _ =
           client
               .cluster()
               .memberUpdate(
@@ -450,7 +450,7 @@ final class SelfRepairTest {
   @Test
   void removedMemberIsNotRepaired() throws Exception {
     try (MemberClient client = new MemberClient(cluster, 1)) {
-      var unused = client.memberRemove(before.value());
+      var _ = client.memberRemove(before.value());
     }
     corruptLog();
     assertThat(startupFailure()).isInstanceOf(RemovedException.class);

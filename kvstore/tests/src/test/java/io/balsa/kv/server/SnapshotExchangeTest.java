@@ -106,7 +106,7 @@ final class SnapshotExchangeTest {
       AuthClient etcdRoot = inEtcd.enableAuth();
       Path fromEtcd = save("http://" + etcd.member(0).endpoint(), "etcd.db");
       try (Cluster restored = TestClusters.stopped(dir.resolve("imported"), 1)) {
-        Ctl unused =
+        var _ =
             Ctl.expectSuccess(
                 "snapshot",
                 "restore",
@@ -123,7 +123,7 @@ final class SnapshotExchangeTest {
 
   private Path save(String url, String name) {
     Path file = dir.resolve(name);
-    Ctl unused =
+    var _ =
         Ctl.expectSuccess(
             "snapshot", "save", file.toString(), "--user=root:pw-root", "--endpoints=" + url);
 
@@ -161,7 +161,7 @@ final class SnapshotExchangeTest {
             .build();
     channels.add(channel);
     try {
-      var unused =
+      var _ =
           KVGrpc.newBlockingStub(channel)
               .withWaitForReady()
               .withDeadlineAfter(60, TimeUnit.SECONDS)

@@ -78,7 +78,7 @@ final class SnapshotExportTest {
   void exportInstallsAReceivedSnapshot() throws IOException {
     try (Cluster cluster = TestClusters.start(dir.resolve("lost"), 1)) {
       ClusterMember member = cluster.member(0);
-      var unused = write(cluster, "old");
+      var _ = write(cluster, "old");
       member.stop();
       Trees.copy(member.dataDir(), dir.resolve("behind"));
       member.start();
@@ -119,7 +119,7 @@ final class SnapshotExportTest {
       Path segment = member.filesDir().resolve("log/0000000000000001.wal");
       long revision = write(cluster, "before");
       byte[] early = Files.readAllBytes(segment);
-      var unused = write(cluster, "during");
+      var _ = write(cluster, "during");
       Path copy = Path.of(file());
       Trees.copy(member.dataDir(), copy);
       Files.write(copy.resolve(member.dataDir().relativize(segment)), early);

@@ -43,7 +43,7 @@ final class SnapshotStreamTest {
       List<Iterator<SnapshotResponse>> open = new ArrayList<>();
       List<SnapshotResponse> first = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
-        long unused = member.put("snapshot", "of state " + i);
+        var _ = member.put("snapshot", "of state " + i);
         open.add(member.maintenance().snapshot(REQUEST));
         first.add(open.get(i).next());
       }

@@ -200,7 +200,7 @@ final class StandbyTest {
   }
 
   private static void follow(Cluster standby, FollowedChanges.Builder changes) {
-    var unused =
+    var _ =
         StandbyGrpc.newBlockingStub(standby.member(0).client().channel()).follow(changes.build());
   }
 

@@ -57,7 +57,7 @@ final class StopBeforeReadyTest {
 
         disk.isBroken = true;
         var grant = LeaseGrantRequest.newBuilder().setID(1).setTTL(10);
-        var unused =
+        var _ =
             member.engine().context().router().propose(KvCommand.newBuilder().setLeaseGrant(grant));
 
         assertThat(member.engine().ready()).failsWithin(TIMEOUT);

@@ -102,7 +102,7 @@ final class StreamAuthTest {
 
   @Test
   void rangeStreamRequiresReadPermission() {
-    var unused = ada.kv().put(PutRequest.newBuilder().setKey(bytes("ada/1")).build());
+    var _ = ada.kv().put(PutRequest.newBuilder().setKey(bytes("ada/1")).build());
     RangeRequest.Builder range = RangeRequest.newBuilder().setKey(bytes("ada/"));
     assertThat(
             ada.kv()

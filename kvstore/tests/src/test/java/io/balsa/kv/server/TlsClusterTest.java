@@ -177,7 +177,7 @@ final class TlsClusterTest {
   @Test
   void commonNameIsTheUser() throws Exception {
     AuthClient admin = connect(0, root);
-    AuthClient unused = admin.enableAuth();
+    var _ = admin.enableAuth();
     int follower = (cluster.awaitLeader().number() + 1) % 3;
     AuthClient user = connect(follower, ada);
     try {
@@ -375,7 +375,7 @@ final class TlsClusterTest {
   void renewedCertificateIsUsedWithoutFailedRequest() throws Exception {
     X509Certificate before = certificateOf(0);
     List<AuthClient> clients = List.of(connect(0, ada), connect(1, ada), connect(2, ada));
-    Identity unused = authority.issue("member", "CN=member,O=test");
+    var _ = authority.issue("member", "CN=member,O=test");
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     int requests = 0;
     do {

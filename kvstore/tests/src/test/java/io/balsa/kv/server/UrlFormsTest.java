@@ -117,7 +117,7 @@ final class UrlFormsTest {
           client
               .cluster()
               .memberAdd(MemberAddRequest.newBuilder().addAllPeerURLs(b.subList(0, 2)).build());
-      var unused =
+      var _ =
           client
               .cluster()
               .memberUpdate(
@@ -243,7 +243,7 @@ final class UrlFormsTest {
     if (MemberUrls.isTls(URI.create(url))) {
       command.add("--cacert=" + authority.certificate());
     }
-    var unused = Ctl.expectSuccess(command.toArray(String[]::new));
+    var _ = Ctl.expectSuccess(command.toArray(String[]::new));
   }
 
   private String get(String url, String path) throws Exception {
@@ -287,7 +287,7 @@ final class UrlFormsTest {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable refusal) {
-      var unused = context.close();
+      var _ = context.close();
     }
   }
 }

@@ -158,7 +158,7 @@ final class WatchFanOutTest {
             .setKey(ByteString.copyFromUtf8("a"))
             .setValue(ByteString.copyFromUtf8(value))
             .build();
-    var unused =
+    var _ =
         state.apply(
             new EntryId(1, ++index), CommandCodec.encode(KvCommand.newBuilder().setPut(put)));
   }

@@ -88,7 +88,7 @@ class WatchServiceTest {
             .setKey(ByteString.copyFromUtf8(key))
             .setValue(ByteString.copyFromUtf8(value))
             .build();
-    var unused =
+    var _ =
         state.apply(
             new EntryId(1, ++index), CommandCodec.encode(KvCommand.newBuilder().setPut(put)));
   }
@@ -102,7 +102,7 @@ class WatchServiceTest {
 
     Client(WatchGrpc.WatchStub stub, boolean readsAutomatically) {
       this.readsAutomatically = readsAutomatically;
-      var unused = stub.watch(this);
+      var _ = stub.watch(this);
     }
 
     @Override

@@ -178,7 +178,7 @@ public final class Archiver implements AutoCloseable {
     archiver.lane.repeat(config.uploadInterval().multipliedBy(UPLOADS_PER_POLL), poll);
     archiver.lane.repeat(config.uploadInterval().dividedBy(2), archiver::supervise);
     node.addListener(archiver.listener);
-    var unused = node.stopped().whenComplete((result, failure) -> archiver.close());
+    var _ = node.stopped().whenComplete((result, failure) -> archiver.close());
     return archiver;
   }
 

@@ -293,8 +293,7 @@ final class ProofLoop {
 
   private void backOff() {
     int pauses = Math.min(++failures, ArchiverConfig.UPLOADS_PER_PROOF);
-    var unused =
-        session.later(config.uploadInterval().multipliedBy(pauses), () -> checkAs(Upload.IDLE));
+    var _ = session.later(config.uploadInterval().multipliedBy(pauses), () -> checkAs(Upload.IDLE));
   }
 
   private void checkAs(Upload next) {

@@ -70,7 +70,7 @@ final class ProofWatch {
   private <T> void run(
       String action, @Nullable Timeline about, Callable<T> call, Consumer<T> next) {
     isBusy = true;
-    var unused =
+    var _ =
         archiver
             .blocking(call)
             .whenCompleteAsync(

@@ -92,7 +92,7 @@ final class SessionStart {
     Writer candidate = session.registration.candidate(node.status().term());
     var marking =
         session.blocking(() -> {
-          var unused = session.open(); // Refuses another cluster's archive.
+          var _ = session.open(); // Refuses another cluster's archive.
           session.markOrigin(candidate);
           return candidate;
         });

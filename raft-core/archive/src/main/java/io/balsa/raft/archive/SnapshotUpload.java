@@ -101,7 +101,7 @@ final class SnapshotUpload {
     try {
       while (inFlight.size() > remaining) {
         session.node.runtime().join(inFlight.element());
-        var unused = inFlight.remove();
+        var _ = inFlight.remove();
       }
     } catch (CompletionException e) {
       if (e.getCause() instanceof IOException failure) {

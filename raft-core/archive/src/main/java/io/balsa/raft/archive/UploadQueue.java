@@ -149,7 +149,7 @@ final class UploadQueue {
             session.registration.writer(),
             beat,
             provenMillis);
-    var unused = session.put(session.reader.names.head(), ObjectCodec.encode(head));
+    var _ = session.put(session.reader.names.head(), ObjectCodec.encode(head));
     return last;
   }
 }

@@ -105,7 +105,7 @@ final class UploadSession {
       claimant.takeOver(now);
       archiver.onTakenOver();
     } else {
-      var unused = claimant.check(now); // The first proof reports a conflict.
+      var _ = claimant.check(now); // The first proof reports a conflict.
     }
   }
 
@@ -202,7 +202,7 @@ final class UploadSession {
    * after a pause. A {@link RefusedException} ends the session instead.
    */
   <T> void then(String action, CompletableFuture<T> step, Consumer<T> next, Runnable retry) {
-    var unused =
+    var _ =
         step.whenCompleteAsync(
             (result, failure) -> {
               if (!isStopped && failure == null) {
@@ -214,7 +214,7 @@ final class UploadSession {
                 if (!(cause(failure) instanceof NodeStoppedException)) { // The archiver ends, too.
                   archiver.onOutcome(action, failure);
                 }
-                var unusedTimer = later(config.uploadInterval(), retry);
+                var _ = later(config.uploadInterval(), retry);
               }
             },
             archiver.lane);
@@ -304,6 +304,6 @@ final class UploadSession {
 
   /** Runs the next step after the pause between two reads of the log. */
   void pause(Runnable next) {
-    var unused = later(config.uploadInterval().dividedBy(READS_PER_UPLOAD), next);
+    var _ = later(config.uploadInterval().dividedBy(READS_PER_UPLOAD), next);
   }
 }

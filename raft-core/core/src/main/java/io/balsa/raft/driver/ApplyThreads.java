@@ -210,7 +210,7 @@ final class ApplyThreads {
       try {
         for (Task task = nextTask(this); task != null; task = nextTask(this)) {
           Objects.requireNonNull(queue).run(task, activity);
-          var unused = Thread.interrupted(); // User code must not interrupt another group.
+          var _ = Thread.interrupted(); // User code must not interrupt another group.
         }
       } catch (Throwable t) {
         failStop.fail("the apply thread failed", t);

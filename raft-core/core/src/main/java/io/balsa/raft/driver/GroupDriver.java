@@ -366,7 +366,7 @@ public final class GroupDriver<R> {
 
   /** Calls the handler on a thread of its own after a fatal error, immediately if it has already happened. */
   public void onFailure(Consumer<NodeStoppedException> handler) {
-    var unused =
+    var _ =
         stopped.whenComplete((done, error) -> {
           if (error instanceof NodeStoppedException reason) {
             driver.runFailureHandler(() -> handler.accept(reason));
@@ -390,7 +390,7 @@ public final class GroupDriver<R> {
    */
   public void awaitRemoval() {
     try {
-      var unused =
+      var _ =
           await(
               status ->
                   status.role() != Role.LEADER && status.participation() == Participation.REMOVED
@@ -453,7 +453,7 @@ public final class GroupDriver<R> {
   void fail(NodeStoppedException reason) {
     stopReason.set(reason);
     eventHandler.stop(reason);
-    var unused = driver.onLoop(loop -> loop.remove(eventHandler));
+    var _ = driver.onLoop(loop -> loop.remove(eventHandler));
     stopped.onFailed(reason);
   }
 

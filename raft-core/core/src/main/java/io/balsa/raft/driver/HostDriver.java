@@ -110,7 +110,7 @@ public final class HostDriver implements AutoCloseable {
     this.failureHandlers = runtime.pool("balsa-failure-" + self, Integer.MAX_VALUE);
     // Releases the runtime only after the failure handlers have run. It keeps the JVM alive until
     // they have chosen the exit status.
-    var unused = terminated.thenCompose(done -> failureHandlers.shutdown()).thenRun(onEnd);
+    var _ = terminated.thenCompose(done -> failureHandlers.shutdown()).thenRun(onEnd);
     Lane timers = runtime.lane("balsa-watchdog");
     this.transport = transport;
     PeerSender peerSender = new PeerSender(transport);
@@ -158,7 +158,7 @@ public final class HostDriver implements AutoCloseable {
         new HostAdmission(
             context,
             input -> {
-              var unusedReport = onLoop(loop -> loop.onIdentified(input));
+              var _ = onLoop(loop -> loop.onIdentified(input));
             });
   }
 
@@ -242,7 +242,7 @@ public final class HostDriver implements AutoCloseable {
   public void deleteGroup(GroupId group) {
     checkNotOwnThread();
     Optional.ofNullable(groups.get(group)).ifPresent(GroupDriver::close);
-    var unused =
+    var _ =
         whileClosed(
             group,
             () -> {
@@ -255,7 +255,7 @@ public final class HostDriver implements AutoCloseable {
   /** Lends the stores to a task that recovers or restores a closed group; see {@link io.balsa.raft.RaftHost#useStores}. */
   public void useStores(GroupId group, BiConsumer<LogStore, SnapshotStore> task) {
     checkNotOwnThread();
-    var unused =
+    var _ =
         whileClosed(
             group,
             () -> {
@@ -467,7 +467,7 @@ public final class HostDriver implements AutoCloseable {
 
   /** Adds a handler for a failure of the whole host, even a past one; see {@link io.balsa.raft.RaftHost#onFailure}. */
   public void onFailure(Consumer<NodeStoppedException> handler) {
-    var unused = failed.thenAccept(reason -> runFailureHandler(() -> handler.accept(reason)));
+    var _ = failed.thenAccept(reason -> runFailureHandler(() -> handler.accept(reason)));
   }
 
   /** Runs a handler of the application on a thread of its own. */
@@ -556,7 +556,7 @@ public final class HostDriver implements AutoCloseable {
         InboxItems.Messages part = InboxItems.Messages.of(from, messages.subList(i, end));
         context.peerSender().countTraffic(part.bytes());
         // Messages that don't fit into the inbox are dropped. Raft tolerates lost messages.
-        var unused = context.inbox().offer(part);
+        var _ = context.inbox().offer(part);
       }
     }
 

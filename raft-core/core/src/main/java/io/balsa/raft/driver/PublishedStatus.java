@@ -93,7 +93,7 @@ final class PublishedStatus {
       if (reason != null) {
         throw reason;
       }
-      var unused = runtime.await(next, Duration.ofNanos(leftNanos));
+      var _ = runtime.await(next, Duration.ofNanos(leftNanos));
     }
   }
 

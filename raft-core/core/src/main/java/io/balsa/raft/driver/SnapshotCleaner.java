@@ -60,7 +60,7 @@ final class SnapshotCleaner {
     if (storedIndex > flushRequestedFor && applier.appliedIndex() >= storedIndex) {
       flushRequestedFor = storedIndex;
       CompletableFuture<Long> flushed = new CompletableFuture<>();
-      var unused = flushed.thenAccept(this::onFlushed);
+      var _ = flushed.thenAccept(this::onFlushed);
       applier.takeSnapshot(flushed);
     }
     boolean isRedundant = storedIndex > 0 && flushedIndex >= storedIndex && isLogResetDurable;

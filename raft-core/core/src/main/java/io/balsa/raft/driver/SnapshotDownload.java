@@ -59,7 +59,7 @@ final class SnapshotDownload {
     if (context.stateMachine() instanceof DurableStateMachine && applier.appliedIndex() > 0) {
       local.add(this::openOwnState);
       var timer = context.host().timers().schedule(timeout, () -> onCaptured(null));
-      var unused =
+      var _ =
           applier
               .capture(false)
               .whenComplete((captured, failure) -> {
@@ -69,7 +69,7 @@ final class SnapshotDownload {
     } else {
       onCaptured(null);
     }
-    var unused = ownState.thenRun(() -> queue.add(() -> indexNext(onIndexed)));
+    var _ = ownState.thenRun(() -> queue.add(() -> indexNext(onIndexed)));
   }
 
   /**

@@ -132,7 +132,7 @@ final class SnapshotSender {
     }
 
     <T> void after(CompletableFuture<T> input, Step<T> step) {
-      var unused = input.whenCompleteAsync((value, failure) -> run(input, step), pool);
+      var _ = input.whenCompleteAsync((value, failure) -> run(input, step), pool);
     }
 
     private <T> void run(CompletableFuture<T> completed, Step<T> step) {

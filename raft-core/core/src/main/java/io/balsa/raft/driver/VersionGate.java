@@ -44,7 +44,7 @@ public final class VersionGate<R> {
   VersionGate(GroupDriver<R> group, HostContext host) {
     this.group = group;
     this.host = host;
-    var unused = group.stopped().whenComplete((done, failure) -> resumeAll());
+    var _ = group.stopped().whenComplete((done, failure) -> resumeAll());
   }
 
   /** Returns the failure of a state machine that is older than its group, and could misread the log or a snapshot. */
@@ -91,7 +91,7 @@ public final class VersionGate<R> {
   }
 
   private void check(Held<R> held) {
-    var unused =
+    var _ =
         group.readCommitted(index -> index).whenComplete((index, failure) -> decide(held, failure));
   }
 

@@ -95,7 +95,7 @@ public final class LeaseTimer<S> {
     lastReading = node.runtime().nanoTime();
     replica = new Replica(node, lane, lastReading);
     nextTickAt = Long.MAX_VALUE;
-    var unused = node.stopped().whenComplete((done, failure) -> lane.shutdown());
+    var _ = node.stopped().whenComplete((done, failure) -> lane.shutdown());
     scheduleTick();
   }
 
@@ -209,7 +209,7 @@ public final class LeaseTimer<S> {
       }
       isReporting = true;
     }
-    var unused =
+    var _ =
         node.propose(reporter.apply(due)).whenComplete((outcome, failure) -> onReported(outcome));
   }
 

@@ -52,7 +52,7 @@ public final class FileLogAudit implements AutoCloseable {
     LogRecovery recovery = LogRecovery.readOnly(disk, segments, durable);
     try {
       recovery.recover();
-      var unused = new IdentityFile(disk, directory.path()).read();
+      var _ = new IdentityFile(disk, directory.path()).read();
     } catch (StorageException | Invariant.Violation e) {
       findings.add(new Finding(true, String.valueOf(e.getMessage())));
     }

@@ -38,7 +38,7 @@ public final class FileUnpacker implements Closeable {
     FileTable table = FileTable.read(stream);
     try (FileUnpacker files = new FileUnpacker(table, sink)) {
       files.unpack(stream);
-      var unused = files.finish();
+      var _ = files.finish();
     }
     return table;
   }
@@ -83,7 +83,7 @@ public final class FileUnpacker implements Closeable {
 
   @Override
   public void close() throws IOException {
-    try (OutputStream unused = file) {
+    try (var _ = file) {
       file = null;
     }
   }

@@ -70,7 +70,7 @@ public final class MemoryNetwork implements Transport.Network {
           lane.schedule(
               timeout,
               () -> response.completeExceptionally(new IOException("no response in time")));
-      var unused =
+      var _ =
           CompletableFuture.completedFuture(request)
               .thenComposeAsync(sent -> handler.get().handle(Optional.empty(), sent), lane)
               .handleAsync(

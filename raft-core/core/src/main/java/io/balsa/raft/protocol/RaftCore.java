@@ -224,7 +224,7 @@ public final class RaftCore {
     setTime(nowNanos);
     // Measures the apply lag in every role, so that a former leader knows its lag when the first
     // heartbeat arrives.
-    var unused = state.applyLag.update(state.positions, state.now);
+    var _ = state.applyLag.update(state.positions, state.now);
     followerRules.rejectLostProposals();
     switch (state.role) {
       case LeaderState leader -> leaderRules.prepareReady(leader);

@@ -64,7 +64,7 @@ final class TaskQueue implements RaftRuntime.Lane {
         report(t);
       }
       // Clears the interrupt flag, which must neither affect the next task nor prevent parking.
-      var unused = Thread.interrupted();
+      var _ = Thread.interrupted();
     }
   }
 
@@ -176,7 +176,7 @@ final class TaskQueue implements RaftRuntime.Lane {
         try {
           synchronized (TaskQueue.this) {
             if (repeats && timers.containsKey(this)) {
-              var unused = arm(this);
+              var _ = arm(this);
             } else {
               timers.remove(this);
             }

@@ -65,7 +65,7 @@ final class TimerThread {
     while (!thread.isShutdown()) {
       try {
         long leftNanos = previousDueAt + PATIENCE_NANOS - System.nanoTime();
-        var unused = previousEnded.await(leftNanos, TimeUnit.NANOSECONDS);
+        var _ = previousEnded.await(leftNanos, TimeUnit.NANOSECONDS);
         lane.execute(task);
         previousEnded = ended;
         previousDueAt = dueAt;

@@ -111,7 +111,7 @@ final class Workers {
           next.drain(this);
         } else if (!isStopped && System.nanoTime() - idleSince < IDLE_NANOS_MAX) {
           LockSupport.parkNanos(this, IDLE_NANOS_MAX);
-          var unused = Thread.interrupted();
+          var _ = Thread.interrupted();
         } else if (retire()) {
           return;
         }

@@ -108,13 +108,13 @@ final class CurrentCommand implements CommandContext {
 
   @Override
   public int version() {
-    var unused = requireCommand();
+    var _ = requireCommand();
     return version;
   }
 
   @Override
   public long session() {
-    var unused = requireCommand();
+    var _ = requireCommand();
     usesSession = session != 0;
     return session;
   }

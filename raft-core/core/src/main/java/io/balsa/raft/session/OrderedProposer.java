@@ -153,7 +153,7 @@ public final class OrderedProposer<R> {
     long deadline = nanos > Long.MAX_VALUE / 2 ? Proposal.NO_DEADLINE : timer.nanoTime() + nanos;
     Proposal<R, T> proposal = new Proposal<>(command, deadline, decoder, future);
     change(effects -> add(proposal, effects));
-    var unused =
+    var _ =
         future.whenComplete((result, failure) -> {
           if (proposal.hasCaller) {
             change(effects -> window.withdraw(proposal));
@@ -397,7 +397,7 @@ public final class OrderedProposer<R> {
   }
 
   private void transmit(List<SessionCommand> commands, Handler<R> handler) {
-    var unused =
+    var _ =
         CompletableFuture.completedFuture(commands)
             .thenCompose(all -> channel.send(all.stream().map(SessionCommand::encode).toList()))
             .whenComplete((outcomes, failure) ->

@@ -42,7 +42,7 @@ public final class RaftSession<R> {
       OrderedProposer<R> proposer, CompletableFuture<Long> id) {
     CompletableFuture<RaftSession<R>> opening =
         relay(id, value -> new RaftSession<>(proposer, value), proposer.newFuture());
-    var unused =
+    var _ =
         opening.whenComplete((session, failure) -> {
           if (session == null || session.proposer != proposer) {
             proposer.stop(new SessionException(SessionException.Reason.CLOSED, false));
@@ -53,7 +53,7 @@ public final class RaftSession<R> {
 
   private static <A, B> CompletableFuture<B> relay(
       CompletableFuture<A> source, Function<A, B> mapper, CompletableFuture<B> target) {
-    var unused =
+    var _ =
         source.whenComplete((value, failure) -> {
           if (failure == null) {
             target.complete(mapper.apply(value));
@@ -80,7 +80,7 @@ public final class RaftSession<R> {
       RaftNode<SessionResult<R>> node, SessionLimits limits) {
     CompletableFuture<RaftSession<R>> opening = open(node::propose, limits, timerOf(node));
     onStopBefore(node, opening, opening::completeExceptionally);
-    var unused =
+    var _ =
         opening.thenAccept(
             session -> onStopBefore(node, session.proposer.stopped(), session.proposer::stop));
     return opening;
@@ -108,7 +108,7 @@ public final class RaftSession<R> {
   /** Passes the reason to the handler if the node stops before the future has completed. */
   private static void onStopBefore(
       RaftNode<?> node, CompletableFuture<?> end, Consumer<Throwable> handler) {
-    var unused =
+    var _ =
         CompletableFuture.anyOf(end, node.stopped())
             .whenComplete((done, failure) -> {
               if (!end.isDone()) {

@@ -135,7 +135,7 @@ final class SessionJournal {
         throw new StorageException("can't read the stored sessions: " + e, e);
       }
     }
-    var unused = table.takeEnded(); // The stored state already reflects these ends.
+    var _ = table.takeEnded(); // The stored state already reflects these ends.
     remainingBytes = 0;
     table.reportTo(this);
     return table;

@@ -61,7 +61,7 @@ public interface RaftRuntime {
     /** Submits a task, or discards it if the pool was shut down. */
     @Override
     default void execute(Runnable task) {
-      var unused = tryExecute(task);
+      var _ = tryExecute(task);
     }
 
     /** Returns the number of submitted tasks that haven't begun. */

@@ -71,7 +71,7 @@ final class EntryTimeTest {
     OfflineLog.bootstrap(log, GROUP, BASE, ALONE);
     List<Entry> ahead = List.of(Entry.noop(new EntryId(1, 2)).withTime(soon));
     log.persist(List.of(new PersistBatch(GROUP, 2, Optional.empty(), Optional.empty(), ahead)));
-    var unused =
+    var _ =
         OfflineLog.makeOnlyVoter(
             log, new MemorySnapshotStore(), GROUP, A, Optional.of(BASE), Membership::data);
 

@@ -139,7 +139,7 @@ final class FailingStateMachineTest {
     });
     failing.awaitLeader(Duration.ofSeconds(30));
 
-    var unused = failing.propose(Bytes.ofLong(-1));
+    var _ = failing.propose(Bytes.ofLong(-1));
 
     assertThat(failures.take()).contains("failed at entry 2@t1");
     failing.onFailure(failure -> failures.add("late: " + failure.getMessage()));

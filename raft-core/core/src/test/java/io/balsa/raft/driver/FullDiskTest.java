@@ -37,7 +37,7 @@ final class FullDiskTest {
         results.add(applyAll(List.of(command), command.id()).get(0));
       }
       if (last().index() < through.index()) {
-        List<String> unused = applyAll(List.of(), through);
+        var _ = applyAll(List.of(), through);
       }
     }
 

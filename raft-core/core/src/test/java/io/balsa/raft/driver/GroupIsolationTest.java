@@ -150,7 +150,7 @@ final class GroupIsolationTest {
                 return super.apply(id, command);
               }
             });
-    var unused = troubled.propose(Bytes.ofLong(1)).thenRun(this::block);
+    var _ = troubled.propose(Bytes.ofLong(1)).thenRun(this::block);
     isRegistered.complete(null);
     hasBegun.join();
     CompletableFuture<Outcome<Long>> next = troubled.propose(Bytes.ofLong(2));
@@ -213,7 +213,7 @@ final class GroupIsolationTest {
                   block();
                 }
               });
-      var unused = CompletableFuture.anyOf(continued, hasBegun).join();
+      var _ = CompletableFuture.anyOf(continued, hasBegun).join();
     }
   }
 

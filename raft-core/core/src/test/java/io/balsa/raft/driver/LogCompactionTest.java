@@ -117,7 +117,7 @@ final class LogCompactionTest {
       SlowToWrite machine = (SlowToWrite) member.machine;
       cluster.await("the first snapshot", () -> machine.captures.get() == 1);
       CompletableFuture<Long> waiting = member.node.takeSnapshot();
-      var unused = waiting.whenComplete((index, failure) -> machine.writeAllowed.countDown());
+      var _ = waiting.whenComplete((index, failure) -> machine.writeAllowed.countDown());
 
       member.node.close();
 

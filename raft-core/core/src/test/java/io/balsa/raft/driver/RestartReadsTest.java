@@ -138,7 +138,7 @@ final class RestartReadsTest {
     cluster.copiesPerMessage = message -> 1;
     Member leader = cluster.leaderOf(cluster.except(member));
     assertThat(leader.node.removeMember(member.id).join()).isInstanceOf(Outcome.Committed.class);
-    var unused = leader.node.addMember(member.id, member.id.value());
+    var _ = leader.node.addMember(member.id, member.id.value());
     assertThat(firstAnswer(member).size()).isEqualTo(4);
   }
 
@@ -158,7 +158,7 @@ final class RestartReadsTest {
     disconnectAll();
     long last = leader.node.status().lastIndex();
     for (int i = 0; i < 3; i++) {
-      var unused = leader.node.propose(Bytes.utf8("uncommitted"));
+      var _ = leader.node.propose(Bytes.utf8("uncommitted"));
     }
     cluster.await("durable entries", () -> leader.node.status().persistedIndex() == last + 3);
     return leader;

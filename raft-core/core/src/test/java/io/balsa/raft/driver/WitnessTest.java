@@ -115,7 +115,7 @@ final class WitnessTest {
       RaftNode<String> leader = n1.awaitLeader(Duration.ofSeconds(30)).equals(N1) ? n1 : n2;
       NodeId failed = leader == n1 ? N2 : N1;
       network.isolate(failed);
-      var unused = leader.removeMember(failed);
+      var _ = leader.removeMember(failed);
       while (leader.status().isLeader() && !leader.status().membership().isJoint()) {
         LockSupport.parkNanos(1_000_000); // the timeout of the class limits this loop
       }

@@ -152,7 +152,7 @@ final class ExhaustedHeapTest {
       CountDownLatch runs = new CountDownLatch(10);
       // Loads the classes that the loop below needs.
       Thread.State running = Thread.currentThread().getState();
-      var unused =
+      var _ =
           lane.repeat(
               Duration.ofMillis(1),
               () -> {

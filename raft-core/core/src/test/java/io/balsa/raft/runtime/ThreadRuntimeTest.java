@@ -136,7 +136,7 @@ final class ThreadRuntimeTest {
   @Test
   void daemonTimerLetsTheJvmExitAndEndsWhenIdle() throws InterruptedException {
     CompletableFuture<Thread> timer = new CompletableFuture<>();
-    var unused =
+    var _ =
         new TimerThread(true)
             .schedule(Duration.ZERO, Runnable::run, () -> timer.complete(Thread.currentThread()));
 

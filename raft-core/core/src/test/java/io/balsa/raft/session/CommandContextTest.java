@@ -77,7 +77,7 @@ final class CommandContextTest {
   @Test
   void contextFollowsTheCommandsOfABatchAndEndsWithIt() {
     machine.publishTo(publisher);
-    var unused =
+    var _ =
         machine.applyAll(List.of(entry(1, "a"), entry(2, ""), entry(3, "c")), new EntryId(1, 3));
 
     assertThat(publisher.events).containsExactly("1 a 100", "3 c 300");

@@ -148,8 +148,8 @@ final class RaftSessionTest {
     fates.addAll(List.of(Fate.UNKNOWN_LOST, Fate.LATE));
     session.propose(Bytes.utf8("x")).cancel(false);
     timer.pass(SECOND);
-    var unused = session.propose(Bytes.utf8("y"));
-    unused = session.propose(Bytes.utf8("z"));
+    var _ = session.propose(Bytes.utf8("y"));
+    var _ = session.propose(Bytes.utf8("z"));
     timer.pass(SECOND);
     assertThat(replica.journal.lines()).isEmpty();
     late.forEach(Runnable::run);
@@ -201,7 +201,7 @@ final class RaftSessionTest {
   void onlyOneProbeIsInFlightAfterTtlWithoutResponse() {
     RaftSession<String> session = open();
     fates.addAll(Collections.nCopies(10_000, Fate.UNKNOWN_LOST));
-    var unused = session.propose(Bytes.utf8("x"));
+    var _ = session.propose(Bytes.utf8("x"));
     timer.pass(LIMITS.ttlNanos());
     fates.addFirst(Fate.NO_ANSWER);
     int before = attempts;

@@ -63,7 +63,7 @@ public final class S3ObjectStore implements ObjectStore {
     // from being stored.
     InputStream bytes = content.readWith(ByteArrayInputStream::new);
     String md5 = Md5Utils.md5AsBase64(bytes);
-    var unused =
+    var _ =
         call(
             "write",
             name,
@@ -123,7 +123,7 @@ public final class S3ObjectStore implements ObjectStore {
 
   @Override
   public void delete(String name) throws IOException {
-    var unused =
+    var _ =
         call("delete", name, s3 -> s3.deleteObject(delete -> delete.bucket(bucket).key(key(name))));
   }
 

@@ -95,7 +95,7 @@ public final class FencedLock implements Lock {
       return request.join();
     } catch (InterruptedException e) {
       request.cancel(false);
-      var unused = request.thenAccept(late -> late.ifPresent(LockHold::close));
+      var _ = request.thenAccept(late -> late.ifPresent(LockHold::close));
       throw e;
     }
   }

@@ -47,7 +47,7 @@ public final class RaftMeters implements MeterBinder {
                   "Groups whose replicas on this host have stopped, lack a leader or haven't caught up")
               .tag("node", server.name())
               .register(registry);
-      var unused = server.stopped().thenRun(() -> registry.remove(unhealthy));
+      var _ = server.stopped().thenRun(() -> registry.remove(unhealthy));
     };
   }
 

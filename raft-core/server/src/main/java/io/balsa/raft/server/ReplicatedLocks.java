@@ -111,8 +111,8 @@ public final class ReplicatedLocks {
       Hold request, Function<LockHold, T> toResult, @Nullable T ifCancelled) {
     CompletableFuture<Hold> acquired = request.acquired();
     CompletableFuture<T> result = new CompletableFuture<>();
-    var unused = result.whenComplete((hold, failure) -> acquired.cancel(false));
-    var unusedResult =
+    var _ = result.whenComplete((hold, failure) -> acquired.cancel(false));
+    var _ =
         acquired.whenComplete((hold, failure) -> {
           if (acquired.isCancelled() && ifCancelled != null) {
             result.complete(ifCancelled);

@@ -103,7 +103,7 @@ final class ClientProtocolTest {
   @Test
   void hostRefusesAnUnknownKindAndIgnoresAnUnknownField(@TempDir Path dir) {
     MemoryNetwork network = new MemoryNetwork();
-    try (RaftServer unused = MemoryServers.builder("a", "a=a", network, dir).start()) {
+    try (var _ = MemoryServers.builder("a", "a=a", network, dir).start()) {
       assertThat(send(network, WireRequest.newBuilder().setKindValue(99)))
           .isEqualTo(new Outcome.Refused<>("this host is too old for the request; upgrade it"));
       var extended = WireRequest.newBuilder().setKind(Kind.LOCATE).setUnknownFields(NEW_FIELD);

@@ -82,7 +82,7 @@ public final class SimClient {
             pause,
             () ->
                 process.spawn(() -> {
-                  var unused = run.hasLoad() && attempt(step);
+                  var _ = run.hasLoad() && attempt(step);
                   repeat(meanPause, step);
                 }));
   }

@@ -165,9 +165,9 @@ final class CoreUnderTest {
   void run(long nanos) {
     long end = now + nanos;
     while (core.nextDeadline() - end <= 0) {
-      List<String> unused = advance(Math.max(0, core.nextDeadline() - now));
+      var _ = advance(Math.max(0, core.nextDeadline() - now));
     }
-    List<String> unused = advance(end - now);
+    var _ = advance(end - now);
   }
 
   List<String> electionTimeout() {

@@ -73,7 +73,7 @@ final class ClientAddressVerifier implements AutoCloseable {
     if (running != null) {
       return running;
     }
-    var unused = lookup.whenComplete((done, failure) -> lookups.remove(host));
+    var _ = lookup.whenComplete((done, failure) -> lookups.remove(host));
     try {
       threads.execute(() -> lookUp(host, lookup));
     } catch (RejectedExecutionException e) {

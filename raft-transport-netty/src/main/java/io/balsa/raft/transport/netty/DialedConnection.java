@@ -65,7 +65,7 @@ final class DialedConnection extends ChannelInboundHandlerAdapter {
     var timer =
         loop.schedule(
             () -> fail(response, "no response in time"), timeout.toNanos(), TimeUnit.NANOSECONDS);
-    var unused =
+    var _ =
         response.whenCompleteAsync(
             (body, failure) -> {
               bytes -= size;

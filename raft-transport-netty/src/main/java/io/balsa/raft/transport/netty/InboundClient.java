@@ -76,7 +76,7 @@ final class InboundClient extends ChannelInboundHandlerAdapter {
       if (request.getId() != id) {
         throw new WireFormatException("a client has skipped its request " + id);
       }
-      var unused =
+      var _ =
           clients
               .handler()
               .orElseThrow()

@@ -121,7 +121,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     }
     state = State.VERIFYING;
     InetAddress client = Acceptor.addressOf(context.channel());
-    var unused =
+    var _ =
         verifier
             .get()
             .verify(client, certificate.get())
@@ -268,7 +268,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     if (!startAnswering(context)) {
       return;
     }
-    var unused =
+    var _ =
         settings
             .config()
             .http()
@@ -290,7 +290,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     if (!startAnswering(context)) {
       return;
     }
-    var unused =
+    var _ =
         settings
             .unknownPeers()
             .answer(question)

@@ -40,7 +40,7 @@ final class InboundRequests {
             .eventLoop()
             .schedule(
                 () -> result.cancel(false), request.getTimeoutMillis(), TimeUnit.MILLISECONDS);
-    var unused =
+    var _ =
         result.whenCompleteAsync(
             (body, failure) -> {
               inProgress--;

@@ -48,7 +48,7 @@ final class NettyDialer implements Dialer {
 
   @Override
   public void checkEndpoint(String endpoint) {
-    var unused = Endpoint.addresses(endpoint);
+    var _ = Endpoint.addresses(endpoint);
   }
 
   @Override
@@ -85,7 +85,7 @@ final class NettyDialer implements Dialer {
       return connection;
     }
     after(DialedConnection.SILENCE_MAX.toMillis(), connection::onHandshakeTimeout);
-    var unused =
+    var _ =
         connection
             .ended()
             .thenRun(() -> after(RECONNECT_MILLIS, () -> connections.remove(endpoint)));
@@ -115,7 +115,7 @@ final class NettyDialer implements Dialer {
                 .connecting(loop, found.getNow())
                 .handler(ConnectionPipeline.endingWith(encryption, handler))
                 .connect();
-        var unused = end.thenRun(() -> ConnectionPipeline.close(attempt.channel()));
+        var _ = end.thenRun(() -> ConnectionPipeline.close(attempt.channel()));
         attempt.addListener(connected -> {
           if (!connected.isSuccess()) {
             onFailure.accept(connected.cause());
@@ -127,7 +127,7 @@ final class NettyDialer implements Dialer {
 
   /** Runs a task on the event loop after a delay, unless the dialer is closed first. */
   void after(long millis, Runnable task) {
-    var unused = loop.schedule(task, millis, TimeUnit.MILLISECONDS);
+    var _ = loop.schedule(task, millis, TimeUnit.MILLISECONDS);
   }
 
   @Override
@@ -138,7 +138,7 @@ final class NettyDialer implements Dialer {
         connections.values().forEach(connection -> connection.end("the dialer is closed"));
         lookup.close();
       });
-      var unused = loop.parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
+      var _ = loop.parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
   }
 }

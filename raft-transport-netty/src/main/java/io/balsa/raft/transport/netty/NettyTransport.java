@@ -156,7 +156,7 @@ public final class NettyTransport implements Transport {
     }
     Runnable retry =
         () -> listenAgain(address, failure -> awaitOwnName(address, failure, attempts + 1));
-    var unused = loops.schedule(retry, LISTEN_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = loops.schedule(retry, LISTEN_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private void listenAgain(Address address, Consumer<Throwable> onFailure) {
@@ -243,7 +243,7 @@ public final class NettyTransport implements Transport {
   /** Throws an {@link IllegalArgumentException} unless the endpoint has a form that {@link #setEndpoint} accepts. */
   @Override
   public void checkEndpoint(String endpoint) {
-    var unused = Endpoint.addresses(endpoint);
+    var _ = Endpoint.addresses(endpoint);
   }
 
   @Internal
@@ -476,11 +476,11 @@ public final class NettyTransport implements Transport {
       acceptor.close();
       // Lets the loops close the listeners, and then register the connections that were accepted
       // until then. A loop that is shutting down refuses them, and Netty logs a stack trace.
-      var unused =
+      var _ =
           queuedTasksDone()
               .thenCompose(listenersClosed -> queuedTasksDone())
               .whenComplete((done, failure) -> {
-                var unusedEnd = loops.shutdownGracefully(0, CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
+                var _ = loops.shutdownGracefully(0, CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
               });
       return loops.terminationFuture();
     }

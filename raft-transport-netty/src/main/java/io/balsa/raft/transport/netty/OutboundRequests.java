@@ -67,7 +67,7 @@ final class OutboundRequests {
     }
     // The caller gets a separate future, because cancelling it must not affect the accounting.
     CompletableFuture<Bytes> result = new CompletableFuture<>();
-    var unused =
+    var _ =
         response.whenComplete((value, failure) -> {
           freeBytes.release(bytes);
           if (failure == null) {
@@ -91,7 +91,7 @@ final class OutboundRequests {
     var deadline =
         loop.schedule(
             () -> fail(id, "no response within " + millis + " ms"), millis, TimeUnit.MILLISECONDS);
-    var unused = response.whenComplete((value, failure) -> deadline.cancel(false));
+    var _ = response.whenComplete((value, failure) -> deadline.cancel(false));
   }
 
   void writeTo(Channel channel) {

@@ -68,7 +68,7 @@ final class ClientMemoryTest {
   private CompletableFuture<Bytes> echo(Bytes request) {
     CompletableFuture<Bytes> response = new CompletableFuture<>();
     // Ignores errors, as a real event loop only logs the errors of its tasks.
-    var unused =
+    var _ =
         catchThrowable(() -> {
           connection.request(request, response, Duration.ofMinutes(1), client.eventLoop());
           deliver(client, host);

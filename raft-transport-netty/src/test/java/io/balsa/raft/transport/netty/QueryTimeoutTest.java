@@ -115,7 +115,7 @@ final class QueryTimeoutTest {
     assertThat(ask().isOpen()).isFalse();
     assertThat(connect().isOpen()).isTrue();
 
-    var unused = channels.get(0).close();
+    var _ = channels.get(0).close();
     assertThat(ask().isOpen()).isTrue();
   }
 

@@ -103,7 +103,7 @@ public final class CheckAlertsMain implements Runnable {
     String tests = Trees.resource(CheckAlertsMain.class, "rule-tests.yaml");
     Trees.replace(dir.resolve("balsa-alerts.yaml"), rules);
     Path file = Trees.replace(dir.resolve("rule-tests.yaml"), tests);
-    var unused = Programs.run(promtool, List.of("test", "rules", file.toString()));
+    var _ = Programs.run(promtool, List.of("test", "rules", file.toString()));
     TESTED_ALERT.matcher(tests).results().forEach(found -> covered.add(found.group(1)));
     narrator.step("promtool", "%s", String.join(", ", covered));
   }

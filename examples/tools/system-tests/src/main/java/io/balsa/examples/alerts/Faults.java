@@ -75,7 +75,7 @@ final class Faults {
         PrefixQuota.newBuilder()
             .setPrefix(ByteString.copyFromUtf8(LIMITED_PREFIX))
             .setBytes(1 << 20);
-    var unused =
+    var _ =
         cluster
             .member(0)
             .client()
@@ -122,7 +122,7 @@ final class Faults {
         PutRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(key))
             .setValue(ByteString.copyFrom(new byte[bytes]));
-    var unused = member.client().kv().put(request.build());
+    var _ = member.client().kv().put(request.build());
   }
 
   /** Repeats a call while the task runs. */
@@ -138,7 +138,7 @@ final class Faults {
     StoreClient client = first.client();
     client.deletePrefix(prefix).join();
     long revision = client.status().getHeader().getRevision();
-    var unused = client.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+    var _ = client.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
   }
 
   /** Opens connections for more than half of the member's file descriptors. */
@@ -172,7 +172,7 @@ final class Faults {
         (writer, number) -> {
           long target = cluster.member(number % 3).client().status().getHeader().getMemberId();
           var move = MoveLeaderRequest.newBuilder().setTargetID(target).build();
-          var unused = cluster.awaitLeader().client().maintenance().moveLeader(move);
+          var _ = cluster.awaitLeader().client().maintenance().moveLeader(move);
         },
         during);
   }

@@ -34,7 +34,7 @@ public final class FinalStateReader {
         () -> members.stream().flatMap(member -> all(member, 0, false).stream()).findFirst();
     Predicate<RangeResponse> hasNoLease =
         all -> all.getKvsList().stream().allMatch(kv -> kv.getLease() == 0);
-    var unused = Await.holds(TIMEOUT, () -> latest.get().filter(hasNoLease).isPresent());
+    var _ = Await.holds(TIMEOUT, () -> latest.get().filter(hasNoLease).isPresent());
     return Await.present("a linearizable read succeeds", TIMEOUT, latest).getHeader().getRevision();
   }
 

@@ -129,7 +129,7 @@ final class LibraryRun {
       boolean crashes = random.nextBoolean();
       progress.log("client " + number + (crashes ? " crashes" : " pauses") + " with a lock");
       awake = new CompletableFuture<>();
-      var unused =
+      var _ =
           Await.holds(
               Duration.ofMillis(random.nextLong(2 * LockServer.TTL.toMillis())), cluster::isClosed);
       if (crashes) {
@@ -160,7 +160,7 @@ final class LibraryRun {
           fallSilent(number, random);
         }
         long millis = random.nextLong(isLong ? 2 * LockServer.TTL.toMillis() : 30);
-        var unused = Await.holds(Duration.ofMillis(millis), hold.lost()::isDone);
+        var _ = Await.holds(Duration.ofMillis(millis), hold.lost()::isDone);
       }
     }
 

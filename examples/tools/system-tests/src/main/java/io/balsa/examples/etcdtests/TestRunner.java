@@ -165,7 +165,7 @@ final class TestRunner implements AutoCloseable {
   /** Waits until the servers of the previous test have exited. */
   private static void awaitFreePorts() {
     List<Integer> ports = IntStream.rangeClosed(FIRST_PORT, LAST_PORT).boxed().toList();
-    var unused = Await.holds(PORT_TIMEOUT, () -> ports.stream().allMatch(FreePorts::isFree));
+    var _ = Await.holds(PORT_TIMEOUT, () -> ports.stream().allMatch(FreePorts::isFree));
     FreePorts.require(ports, "etcd's tests need the ports " + FIRST_PORT + " to " + LAST_PORT);
   }
 

@@ -71,7 +71,7 @@ final class ApiClient {
 
   /** Changes an object by a merge patch. Throws unless the API server confirms it. */
   void patch(String path, Map<String, ?> json, Duration timeout) throws IOException {
-    var unused = write("PATCH", path, "application/merge-patch+json", json, timeout);
+    var _ = write("PATCH", path, "application/merge-patch+json", json, timeout);
   }
 
   /** Creates an object and returns it. Throws unless the API server confirms it. */

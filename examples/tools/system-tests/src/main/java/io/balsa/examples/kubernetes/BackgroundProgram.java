@@ -66,7 +66,7 @@ final class BackgroundProgram {
 
   /** From now on, starts the program again a second after it has exited. */
   synchronized void supervise() {
-    var unused =
+    var _ =
         process
             .onExit()
             .thenRunAsync(

@@ -5,7 +5,6 @@ import io.balsa.kv.testkit.command.Commands;
 import io.balsa.kv.testkit.command.Narrator;
 import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,7 +104,7 @@ public final class KubernetesMain implements Callable<Integer> {
     ControlPlaneSpec spec =
         new ControlPlaneSpec(dir(), port, members, nodes, apiServerFlags, List.of());
     Narrator narrator = new Narrator(System.out);
-    try (FileChannel unused =
+    try (var _ =
         Trees.lock(spec.dir(), "lock", "another control plane is running in " + spec.dir())) {
       ControlPlane.requireFreePorts(spec);
       if (fresh) {

@@ -191,7 +191,7 @@ final class MigrateCommand implements Callable<Integer> {
     List<String> save = new ArrayList<>(List.of("snapshot", "save", snapshot.toString()));
     save.add("--endpoints=" + plane.store().clientUrls());
     save.addAll(plane.storeCertificates());
-    var unused = Programs.run(balsa.tool(), save);
+    var _ = Programs.run(balsa.tool(), save);
     target.restore(balsa.tool(), snapshot, "--standby");
     plane.startOtherStore(target);
     narrator.step("standby", "restored three members of Balsa from a snapshot and started them");

@@ -77,7 +77,7 @@ final class SwapCommand implements Callable<Integer> {
       store.replaceProgram(balsa);
       store.members().forEach(ClusterMember::launch);
       load.finish(signalled, narrator);
-      var unused = load.acknowledged().verify(store);
+      var _ = load.acknowledged().verify(store);
       int hash = byEtcd.verify(store);
       narrator.step("check", "each member has %s", load.acknowledged());
 
@@ -103,7 +103,7 @@ final class SwapCommand implements Callable<Integer> {
   private void stop(Cluster store) {
     if (graceSeconds > 0) {
       store.members().forEach(member -> member.process().terminate());
-      var unused = Await.holds(Duration.ofSeconds(graceSeconds), () -> store.running().isEmpty());
+      var _ = Await.holds(Duration.ofSeconds(graceSeconds), () -> store.running().isEmpty());
     }
     store.kill(store.running());
   }

@@ -67,7 +67,7 @@ final class UpgradeCommand implements Callable<Integer> {
       load.start(new CommandLines(spec, programs, keys).apiServer(store));
       Lease lease = Await.done(client.grantLease(LEASE_TTL));
       lease.renewUntilClosed(status -> {});
-      var unused = Await.done(client.put("/leased", "", lease));
+      var _ = Await.done(client.put("/leased", "", lease));
       long start = System.nanoTime();
 
       roll(store, next, "forward");
@@ -83,7 +83,7 @@ final class UpgradeCommand implements Callable<Integer> {
       requireRefusal(store, old, next);
 
       load.finish(start, narrator);
-      var unusedHash = load.acknowledged().verify(store);
+      var _ = load.acknowledged().verify(store);
       require(
           client.admin().clusterStatus(ClusterStatusRequest.getDefaultInstance()).getStoreVersion()
               == NextBuild.VERSION,

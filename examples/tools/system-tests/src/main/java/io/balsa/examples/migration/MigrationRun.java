@@ -84,7 +84,7 @@ final class MigrationRun {
   /** Saves a snapshot of etcd, and starts members of Balsa that are restored from it. */
   private void startStandby(Cluster etcd, Cluster balsa) {
     Path snapshot = plan.dir().resolve("snapshot.db");
-    var unused =
+    var _ =
         Programs.run(
             balsaHome.tool(),
             List.of("snapshot", "save", snapshot.toString(), "--endpoints=" + etcd.clientUrls()));

@@ -93,7 +93,7 @@ final class Backup {
                   "--key-file=" + keyFile,
                   "--revision=" + revision));
       arguments.addAll(restored.member(0).identityFlags());
-      var unused = Programs.run(server.tool(), arguments);
+      var _ = Programs.run(server.tool(), arguments);
       restored.startAll();
       if (live.getKvsCount() == 0
           || !readKeys(restored.member(0)).getKvsList().equals(live.getKvsList())) {

@@ -48,7 +48,7 @@ final class CheckTest {
   }
 
   private void shell(String command) {
-    var unused = Programs.run(new ProcessBuilder("sh", "-c", command).directory(dir.toFile()), "");
+    var _ = Programs.run(new ProcessBuilder("sh", "-c", command).directory(dir.toFile()), "");
   }
 
   private Process start(String table, String... options) throws IOException {

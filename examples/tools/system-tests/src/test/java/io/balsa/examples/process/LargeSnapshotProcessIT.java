@@ -82,7 +82,7 @@ class LargeSnapshotProcessIT {
     byte[] value = new byte[VALUE_BYTES];
     for (int i = 0; i < VALUES; i++) {
       random.nextBytes(value);
-      var unused =
+      var _ =
           client
               .kv()
               .put(

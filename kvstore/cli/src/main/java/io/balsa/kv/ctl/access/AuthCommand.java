@@ -31,13 +31,13 @@ public final class AuthCommand {
     AuthGrpc.AuthBlockingStub auth = client.store().auth();
     AuthEnableRequest request = AuthEnableRequest.getDefaultInstance();
     try {
-      var unused = auth.authEnable(request);
+      var _ = auth.authEnable(request);
     } catch (StatusRuntimeException e) {
       if (!StoreErrors.is(e, KvError.ROOT_ROLE_NOT_GRANTED)) {
         throw e;
       }
       grantRootRole(auth);
-      var unused = auth.authEnable(request);
+      var _ = auth.authEnable(request);
     }
     client.printer().line("Authentication Enabled");
     return 0;
@@ -45,20 +45,20 @@ public final class AuthCommand {
 
   private static void grantRootRole(AuthGrpc.AuthBlockingStub auth) {
     try {
-      var unused = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(ROOT).build());
+      var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(ROOT).build());
     } catch (StatusRuntimeException e) {
       if (!StoreErrors.is(e, KvError.ROLE_EXISTS)) {
         throw e;
       }
     }
-    var unused =
+    var _ =
         auth.userGrantRole(
             AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build());
   }
 
   @Command(name = "disable", description = "Lets all clients read and write everything.")
   int disable(@Mixin Client client) {
-    var unused = client.store().auth().authDisable(AuthDisableRequest.getDefaultInstance());
+    var _ = client.store().auth().authDisable(AuthDisableRequest.getDefaultInstance());
     client.printer().line("Authentication Disabled");
     return 0;
   }

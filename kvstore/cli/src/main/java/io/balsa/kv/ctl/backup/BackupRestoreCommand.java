@@ -70,7 +70,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     Moment moment = moment();
     MemberRestorer restorer = new MemberRestorer(MemberEnvironment.SYSTEM, Tuning.NONE);
     MemberRestorer.Options options = member.toOptions(false);
-    var unused = restorer.check(options);
+    var _ = restorer.check(options);
 
     TimelineReader timeline = timeline(moment);
     PrintWriter err = command.commandLine().getErr();

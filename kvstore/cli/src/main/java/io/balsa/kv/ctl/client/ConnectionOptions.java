@@ -124,14 +124,14 @@ final class ConnectionOptions {
     if (isDebug) {
       enableLog();
     }
-    var unused =
+    var _ =
         channel
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) dialTimeout.toMillis())
             .keepAliveTime(keepAliveTime.toNanos(), TimeUnit.NANOSECONDS)
             .keepAliveTimeout(keepAliveTimeout.toNanos(), TimeUnit.NANOSECONDS)
             .maxInboundMessageSize(responseBytesMax > 0 ? responseBytesMax : Integer.MAX_VALUE);
     if (requestBytesMax > 0) {
-      unused = channel.intercept(new RequestLimit(requestBytesMax));
+      var _ = channel.intercept(new RequestLimit(requestBytesMax));
     }
   }
 

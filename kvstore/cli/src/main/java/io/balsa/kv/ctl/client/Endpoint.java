@@ -55,7 +55,7 @@ public final class Endpoint {
   /** Returns an endpoint with these options instead of those of the command line. */
   public static Endpoint of(List<String> options) {
     Endpoint endpoint = new Endpoint();
-    var unused = new CommandLine(endpoint).parseArgs(options.toArray(String[]::new));
+    var _ = new CommandLine(endpoint).parseArgs(options.toArray(String[]::new));
     return endpoint;
   }
 

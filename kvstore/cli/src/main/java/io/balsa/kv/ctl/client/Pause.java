@@ -9,6 +9,6 @@ public final class Pause {
   private Pause() {}
 
   public static void of(Duration duration) throws InterruptedException {
-    var unused = new CountDownLatch(1).await(duration.toNanos(), TimeUnit.NANOSECONDS);
+    var _ = new CountDownLatch(1).await(duration.toNanos(), TimeUnit.NANOSECONDS);
   }
 }

@@ -27,7 +27,7 @@ public final class StopSignal implements AutoCloseable {
     requested.countDown();
     onStop.run();
     try {
-      var unused = closed.await(CLEANUP_SECONDS, TimeUnit.SECONDS);
+      var _ = closed.await(CLEANUP_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

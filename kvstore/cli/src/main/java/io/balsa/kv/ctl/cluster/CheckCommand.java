@@ -62,7 +62,7 @@ public final class CheckCommand {
       long revision =
           client.store().kv().deleteRange(keys.delete().build()).getHeader().getRevision();
       if (compacts) {
-        var unused =
+        var _ =
             client
                 .store()
                 .kv()
@@ -72,7 +72,7 @@ public final class CheckCommand {
       }
       if (defragments) {
         for (String url : client.endpoints(false)) {
-          var unused =
+          var _ =
               client.storeAt(url).maintenance().defragment(DefragmentRequest.getDefaultInstance());
           client.printer().line("Defragmented " + url);
         }

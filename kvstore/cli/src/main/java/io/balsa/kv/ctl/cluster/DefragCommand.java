@@ -42,7 +42,7 @@ public final class DefragCommand implements Callable<Integer> {
     for (String url : client.endpoints(isCluster)) {
       long start = System.nanoTime();
       try {
-        var unused =
+        var _ =
             client.storeAt(url).maintenance().defragment(DefragmentRequest.getDefaultInstance());
         client
             .printer()

@@ -67,11 +67,11 @@ record HealthCheck(String url, Duration took, String error) {
 
   private static void read(StoreClient member, boolean isSerializable) {
     try {
-      var unused =
+      var _ =
           member.kv().range(KeySpan.of("health").range().setSerializable(isSerializable).build());
     } catch (StatusRuntimeException e) {
       if (StoreErrors.is(e, KvError.TOO_MANY_REQUESTS)) {
-        var unused = member.members(); // Also needs a majority, but has no rate limit.
+        var _ = member.members(); // Also needs a majority, but has no rate limit.
       } else if (e.getStatus().getCode() != Status.Code.PERMISSION_DENIED) {
         throw e; // The member has checked the permission against the latest users and roles.
       }

@@ -23,7 +23,7 @@ public final class CompactionCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    var unused =
+    var _ =
         client
             .store()
             .kv()

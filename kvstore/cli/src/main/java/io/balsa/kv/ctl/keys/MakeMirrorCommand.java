@@ -233,7 +233,7 @@ public final class MakeMirrorCommand implements Callable<Integer> {
 
     void commit() {
       if (txn.getSuccessCount() > 0) {
-        var unused = target.txn(txn.build());
+        var _ = target.txn(txn.build());
 
         copied.addAndGet(txn.getSuccessCount());
         txn = TxnRequest.newBuilder();

@@ -86,7 +86,7 @@ final class TxnText {
   }
 
   private static <T> T parse(T target, String[] arguments) {
-    var unused =
+    var _ =
         new CommandLine(target)
             .setExpandAtFiles(false)
             .setCaseInsensitiveEnumValuesAllowed(true)

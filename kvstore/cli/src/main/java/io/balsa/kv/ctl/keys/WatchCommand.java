@@ -80,7 +80,7 @@ public final class WatchCommand implements Callable<Integer> {
   private void start(List<String> words, List<WatchQueue> streams) {
     WatchArguments parsed = new WatchArguments();
     try {
-      var unused =
+      var _ =
           new CommandLine(parsed).setExpandAtFiles(false).parseArgs(words.toArray(String[]::new));
     } catch (CommandLine.ParameterException e) {
       throw new CtlException(CtlException.INVALID_ARGUMENTS, String.valueOf(e.getMessage()));

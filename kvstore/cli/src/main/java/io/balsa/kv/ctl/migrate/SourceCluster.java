@@ -82,7 +82,7 @@ final class SourceCluster extends ClusterCalls {
    * continue.
    */
   void blockWrites() {
-    var unused =
+    var _ =
         member()
             .maintenance()
             .alarm(

@@ -67,7 +67,7 @@ public record RegistryDiscovery(RegistrySettings settings, String token)
           Registered now = read(registry);
           if (!now.contains(ownKey)) {
             rejectIfComplete(now);
-            var unused = registry.kv().put(registration);
+            var _ = registry.kv().put(registration);
             continue;
           }
           if (now.isComplete()) {

@@ -100,6 +100,6 @@ public final class SrvLookup implements AutoCloseable {
   @Override
   public void close() {
     resolver.close();
-    var unused = thread.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    var _ = thread.shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
 }

@@ -66,7 +66,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         && System.getProperty(OWN_FILE) == null
         && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
       context.reset();
-      var unused = new LogSetup().configure(context);
+      var _ = new LogSetup().configure(context);
     }
   }
 
@@ -144,7 +144,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
       Layout<ILoggingEvent> layout = layout(settings.format(), context);
       start(output, stream == Stream.JOURNAL ? new JournalLayout(layout) : layout, root);
     }
-    var unused = RecentLog.attachTo(root);
+    var _ = RecentLog.attachTo(root);
     for (Path file : settings.files()) {
       FileAppender<String> output =
           settings

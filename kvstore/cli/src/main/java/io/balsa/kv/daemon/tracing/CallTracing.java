@@ -54,6 +54,6 @@ public final class CallTracing implements CallTracer {
 
   @Override
   public void close() {
-    var unused = spans.shutdown().join(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
+    var _ = spans.shutdown().join(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
   }
 }

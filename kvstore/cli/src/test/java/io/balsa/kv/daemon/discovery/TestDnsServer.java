@@ -90,7 +90,7 @@ final class TestDnsServer implements AutoCloseable {
             DnsSection.ANSWER,
             new DefaultDnsRawRecord(question.name(), DnsRecordType.SRV, 60, record(target)));
       }
-      var unused = ctx.writeAndFlush(response);
+      var _ = ctx.writeAndFlush(response);
     }
 
     private static ByteBuf record(String target) {
@@ -107,6 +107,6 @@ final class TestDnsServer implements AutoCloseable {
   @Override
   public void close() {
     socket.close().syncUninterruptibly();
-    var unused = thread.shutdownGracefully();
+    var _ = thread.shutdownGracefully();
   }
 }

@@ -47,7 +47,7 @@ final class PageEncoder implements AutoCloseable {
       current = new OpenBucket(next.name(), next.entries().get(), new TreeBuilder(this::write));
     } else if (!ended) {
       ended = true;
-      long unused = bucketTree.finish();
+      var _ = bucketTree.finish();
     } else {
       return false;
     }

@@ -202,7 +202,7 @@ public final class StoppedMember implements AutoCloseable {
    * @throws WalException if an entry can't be translated
    */
   public void writeLog(LogStore log, long leaseTtlSecondsMin) throws IOException {
-    var unused = log.open(GroupId.DEFAULT);
+    var _ = log.open(GroupId.DEFAULT);
     HardState hardState =
         new HardState(
             wal.term(),

@@ -95,7 +95,7 @@ public final class AuthCommands {
     rejectIf(
         before.enabled() && request.getName().equals(AuthState.ROOT),
         KvError.INVALID_AUTH_MANAGEMENT);
-    UserRow unused = row(request.getName());
+    var _ = row(request.getName());
     return before.withoutUser(request.getName());
   }
 
@@ -112,7 +112,7 @@ public final class AuthCommands {
     UserRow row = row(request.getUser());
     String role = request.getRole();
     if (!role.equals(AuthState.ROOT)) {
-      Role unused = role(role);
+      var _ = role(role);
     }
     TreeSet<String> roles = new TreeSet<>(row.getUser().getRolesList());
     if (!roles.add(role)) {
@@ -144,7 +144,7 @@ public final class AuthCommands {
     rejectIf(
         before.enabled() && request.getRole().equals(AuthState.ROOT),
         KvError.INVALID_AUTH_MANAGEMENT);
-    Role unused = role(request.getRole());
+    var _ = role(request.getRole());
     return before.withoutRole(request.getRole());
   }
 

@@ -35,7 +35,7 @@ public final class CommandAuthorizer {
       case LEASE_REVOKE ->
           permissions(command, auth).writeKeys(leaseKeys.apply(command.getLeaseRevoke().getID()));
       case LEASE_GRANT -> {
-        Permissions unused = permissions(command, auth); // Allowed for every authenticated user.
+        var _ = permissions(command, auth); // Allowed for every authenticated user.
       }
       case COMPACTION,
           ALARM,

@@ -16,7 +16,7 @@ final class SupersededVersionsTest {
       for (int i = 0; i < 200; i++) {
         kv.put("k" + i * i % 37, "v" + i);
       }
-      Object unused = kv.compact(150);
+      var _ = kv.compact(150);
       HashKv expected = kv.machine.hashKv(0);
       try (StoreSnapshot rows = kv.store.snapshot()) {
         long last = expected.hashRevision();

@@ -174,7 +174,7 @@ public final class Cluster implements AutoCloseable {
       List<String> arguments = new ArrayList<>(List.of("snapshot", "restore", snapshot.toString()));
       arguments.addAll(List.of(options));
       arguments.addAll(member.identityFlags());
-      var unused = Programs.run(tool, arguments);
+      var _ = Programs.run(tool, arguments);
     }
   }
 

@@ -65,7 +65,7 @@ public final class Await {
 
   /** Waits for a fixed time, for example between two faults. */
   public static void pause(Duration duration) {
-    var unused = holds(duration, () -> false);
+    var _ = holds(duration, () -> false);
   }
 
   /** Returns once the condition holds. After the deadline, fails with the description. */

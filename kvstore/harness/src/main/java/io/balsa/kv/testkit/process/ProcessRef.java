@@ -82,7 +82,7 @@ public record ProcessRef(long pid, Instant started) {
     }
     try {
       // Use the shell's builtin: some systems have no kill executable.
-      var unused = Programs.run(Path.of("sh"), List.of("-c", "kill -" + name + " " + pid));
+      var _ = Programs.run(Path.of("sh"), List.of("-c", "kill -" + name + " " + pid));
     } catch (HarnessException e) {
       if (isAlive()) { // It may have exited in the meantime.
         throw e;

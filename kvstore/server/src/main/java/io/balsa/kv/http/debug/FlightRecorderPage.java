@@ -77,7 +77,7 @@ final class FlightRecorderPage implements HttpHandler {
     CompletableFuture<Void> timePassed =
         CompletableFuture.runAsync(
             () -> {}, CompletableFuture.delayedExecutor(seconds, TimeUnit.SECONDS));
-    var unused =
+    var _ =
         CompletableFuture.anyOf(timePassed, exchange.clientDisconnected())
             .thenRunAsync(() -> send(exchange, recording), threads)
             .exceptionally(failure -> { // The executor has been closed.
@@ -111,7 +111,7 @@ final class FlightRecorderPage implements HttpHandler {
       finish(recording, file);
       return;
     }
-    var unused =
+    var _ =
         exchange
             .write(Unpooled.wrappedBuffer(chunk))
             .thenRunAsync(() -> sendNext(exchange, recording, file), threads)

@@ -231,7 +231,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
     Runnable reset =
         () -> {
           if (stream.state().remoteSideOpen()) {
-            var unused =
+            var _ =
                 handler.resetStream(ctx, stream.id(), Http2Error.NO_ERROR.code(), ctx.newPromise());
             ctx.flush();
           }
@@ -284,7 +284,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
     } catch (Http2Exception e) {
       handler.onError(ctx, true, e);
     }
-    var unused = handler.resetStream(ctx, stream.id(), code, ctx.newPromise());
+    var _ = handler.resetStream(ctx, stream.id(), code, ctx.newPromise());
     ctx.flush();
   }
 }

@@ -173,13 +173,13 @@ final class HttpStream extends AbstractChannel {
       hasData = bytes > 0;
       Http2Headers headers = HttpConversionUtil.toHttp2Headers(response, false);
       ChannelPromise promise = hasData ? connection.newPromise() : written;
-      var unused =
+      var _ =
           http2
               .encoder()
               .writeHeaders(connection, stream.id(), headers, 0, isEnd && !hasData, promise);
     }
     if (hasData) {
-      var unused =
+      var _ =
           http2
               .encoder()
               .writeData(connection, stream.id(), body.readRetainedSlice(bytes), 0, isEnd, written);
@@ -217,8 +217,7 @@ final class HttpStream extends AbstractChannel {
     if (stream.state() != Http2Stream.State.CLOSED) {
       // After a complete response, the reset only stops the rest of the request (RFC 9113 §8.1).
       Http2Error error = hasResponseEnded ? Http2Error.NO_ERROR : Http2Error.CANCEL;
-      var unused =
-          http2.resetStream(connection, stream.id(), error.code(), connection.newPromise());
+      var _ = http2.resetStream(connection, stream.id(), error.code(), connection.newPromise());
       parent().flush();
     }
   }

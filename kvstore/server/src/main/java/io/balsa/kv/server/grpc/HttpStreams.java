@@ -102,7 +102,7 @@ final class HttpStreams {
             ctx, http2, stream, request.method().equals(HttpMethod.HEAD), service.waitingRequests);
     channel.closeFuture().addListener(closed -> memory.close());
     stream.setProperty(key, channel);
-    var unused = ctx.channel().eventLoop().register(channel);
+    var _ = ctx.channel().eventLoop().register(channel);
     service.handlers.accept(channel.pipeline());
     channel.pipeline().fireChannelRead(request).fireChannelReadComplete();
   }

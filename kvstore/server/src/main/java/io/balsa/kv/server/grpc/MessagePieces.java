@@ -66,7 +66,7 @@ final class MessagePieces extends ChannelOutboundHandlerAdapter {
     if (message instanceof ByteBufHolder frame && isPiece(frame.content())) {
       frame.content().skipBytes(HEADER_BYTES + MARK.size());
     }
-    var unused = ctx.write(message, promise);
+    var _ = ctx.write(message, promise);
   }
 
   private static boolean isPiece(ByteBuf frame) {

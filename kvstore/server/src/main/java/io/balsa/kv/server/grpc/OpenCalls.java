@@ -70,8 +70,7 @@ final class OpenCalls {
   /** Starts the checks. A single timer serves all connections, and does nothing unless clients use much memory. */
   void startChecks(EventExecutor timer) {
     long nanos = limits.progressInterval().toNanos();
-    var unused =
-        timer.scheduleWithFixedDelay(this::checkProgress, nanos, nanos, TimeUnit.NANOSECONDS);
+    var _ = timer.scheduleWithFixedDelay(this::checkProgress, nanos, nanos, TimeUnit.NANOSECONDS);
   }
 
   private void checkProgress() {

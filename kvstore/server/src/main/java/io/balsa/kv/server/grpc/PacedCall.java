@@ -139,7 +139,7 @@ final class PacedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
             scheduler.awaitBandwidth(GrpcCall.connection(this).peer(), sizeOf(unsent.element()));
       }
       if (!grant.isDone()) {
-        var unused = grant.thenRun(this::sendGranted);
+        var _ = grant.thenRun(this::sendGranted);
         return;
       }
       grant = null;

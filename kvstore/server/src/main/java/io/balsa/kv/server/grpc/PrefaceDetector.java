@@ -63,7 +63,7 @@ public final class PrefaceDetector extends ByteToMessageDecoder {
     cancelTimeout();
     Runnable close =
         () -> {
-          var unused = ctx.close();
+          var _ = ctx.close();
         };
     timeout = ctx.executor().schedule(close, delay.toMillis(), TimeUnit.MILLISECONDS);
   }
@@ -119,7 +119,7 @@ public final class PrefaceDetector extends ByteToMessageDecoder {
     if (isHeld && gate.isOpen(ctx.channel()) && ctx.channel().isActive()) {
       switchToGrpc(ctx);
     } else if (!isHeld && !gate.isOpen(ctx.channel())) {
-      var unused = ctx.channel().close(); // gRPC sends GOAWAY, and waits for the open calls.
+      var _ = ctx.channel().close(); // gRPC sends GOAWAY, and waits for the open calls.
     }
   }
 

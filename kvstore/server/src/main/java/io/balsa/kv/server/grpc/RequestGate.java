@@ -237,7 +237,7 @@ final class RequestGate {
         return false;
       }
       mayFillWindow = memory.mayWait(needed, limits.waitingRequestsMax());
-      var unused = memory.exchange(needed).thenRun(() -> ctx.executor().execute(this::forwardHeld));
+      var _ = memory.exchange(needed).thenRun(() -> ctx.executor().execute(this::forwardHeld));
       return false;
     }
 

@@ -31,7 +31,7 @@ public final class UnknownPeers implements UnknownPeerHandler {
 
   @Override
   public void onRemoved(NodeId reporter) {
-    var unused = service.thenAccept(handler -> handler.onRemoved(reporter));
+    var _ = service.thenAccept(handler -> handler.onRemoved(reporter));
   }
 
   @Override

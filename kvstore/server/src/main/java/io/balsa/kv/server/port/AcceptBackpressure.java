@@ -33,7 +33,7 @@ final class AcceptBackpressure extends ChannelInboundHandlerAdapter {
     // The connection is pending until its event loop's next iteration. A scheduled task waits for
     // that, unlike a plain one.
     Runnable onSetUp = () -> updateLater(() -> pending--);
-    var unused = ((Channel) message).eventLoop().schedule(onSetUp, 0, TimeUnit.NANOSECONDS);
+    var _ = ((Channel) message).eventLoop().schedule(onSetUp, 0, TimeUnit.NANOSECONDS);
     update(() -> pending++);
   }
 

@@ -243,7 +243,7 @@ final class JsonBodyTest {
   @Test
   void longValueIsDecodedWithoutCopies() throws Exception {
     Message put = PutRequest.getDefaultInstance();
-    var unused = body("{\"value\":\"AAAA\"}", put).next(); // Loads the classes.
+    var _ = body("{\"value\":\"AAAA\"}", put).next(); // Loads the classes.
     JsonBody body =
         body("{\"lease\":7,\"value\":\"\\r\\n\\r\\n" + "YWJj".repeat(1_000_000) + "\"}", put);
     var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();

@@ -61,7 +61,7 @@ public final class ArchiveWorkload implements Workload {
     run.every(
         SECOND,
         () -> {
-          var unused = promise.check();
+          var _ = promise.check();
         });
     if (run.enables("archive-standby", 50)) {
       run.script("archive-standby", site::startStandby);

@@ -78,7 +78,7 @@ final class Recording implements MemberListener {
         state = copy(Objects.requireNonNull(members.get(process.runtime())).state());
       }
       if (entry.index() > lastIndex()) {
-        var unused = state.applyAll(List.of(entry), entry.id());
+        var _ = state.applyAll(List.of(entry), entry.id());
         steps.put(
             entry.index(),
             new Step(

@@ -53,7 +53,7 @@ final class OneHistory {
     if (!ready.isEmpty()) {
       PutRequest.Builder put =
           PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k" + run.now()));
-      var unused =
+      var _ =
           context(ready.get(random.nextInt(ready.size())))
               .router()
               .propose(KvCommand.newBuilder().setPut(put));
@@ -65,7 +65,7 @@ final class OneHistory {
     MemberContext context = context(member);
     Optional<HashKv> earlier = answer;
     long start = run.now();
-    var unused =
+    var _ =
         context
             .router()
             .readBarrier()

@@ -102,7 +102,7 @@ public final class SimClient {
     CompletableFuture<Reply<R>> reply = new CompletableFuture<>();
     UnaryCall<R> call = new UnaryCall<>(clients, this, rpc, request, timeout, reply::complete);
     call.attempt();
-    var unused = reply.whenComplete((done, cancellation) -> call.cancel());
+    var _ = reply.whenComplete((done, cancellation) -> call.cancel());
     return reply;
   }
 

@@ -97,7 +97,7 @@ final class SimTransport implements CallTransport {
   }
 
   private void onMember(Runnable event) {
-    var unused =
+    var _ =
         process
             .clientLane()
             .tryExecute(() -> {

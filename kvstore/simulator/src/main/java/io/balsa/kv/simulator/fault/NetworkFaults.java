@@ -57,7 +57,7 @@ final class NetworkFaults {
   }
 
   private void compactLog() {
-    var unused =
+    var _ =
         cluster
             .leader()
             .flatMap(SimMember::engine)

@@ -110,7 +110,7 @@ public final class CorruptionWorkload implements Workload, MemberListener {
   private void write() {
     SimMember member = members.get(random.nextInt(members.size()));
     if (member.isReady()) {
-      var unused =
+      var _ =
           context(member)
               .router()
               .propose(KvCommand.newBuilder().setPut(PutRequest.newBuilder().setKey(KEY)));

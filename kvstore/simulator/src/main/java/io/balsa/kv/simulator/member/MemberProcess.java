@@ -113,8 +113,8 @@ public final class MemberProcess {
     }
     running = started;
     started.publish();
-    var unused = started.engine().ready().thenRun(this::onReady);
-    var unusedEnd = started.stopped().whenComplete((done, failure) -> stopAfter(failure));
+    var _ = started.engine().ready().thenRun(this::onReady);
+    var _ = started.stopped().whenComplete((done, failure) -> stopAfter(failure));
   }
 
   private void onReady() {
@@ -249,7 +249,7 @@ public final class MemberProcess {
 
     private void drain() {
       Duration grace = Duration.ofMillis(runtime.random().nextInt(DRAIN_MILLIS_MAX));
-      var unused = runtime.await(new CompletableFuture<>(), grace);
+      var _ = runtime.await(new CompletableFuture<>(), grace);
       closePort();
     }
   }

@@ -46,7 +46,7 @@ public final class ForcedCluster implements Workload {
     Caretaker caretaker = run.get(Caretaker.class);
     for (SimMember other : cluster.members()) {
       if (!other.equals(survivor)) {
-        var unused = cluster.id(other).map(cluster.ledger()::tryRequestRemoval);
+        var _ = cluster.id(other).map(cluster.ledger()::tryRequestRemoval);
         caretaker.moving.add(other);
         caretaker.wipe(other);
       }

@@ -69,7 +69,7 @@ final class MemberCalls {
 
   void moveLeader(SimMember leader, Member target) {
     SimClient pinned = cluster.clients().create(client.name()).pin(leader);
-    var unused =
+    var _ =
         call(pinned, Rpc.MOVE_LEADER, MoveLeaderRequest.newBuilder().setTargetID(target.getID()));
   }
 

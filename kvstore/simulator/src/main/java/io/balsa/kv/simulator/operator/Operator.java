@@ -72,7 +72,7 @@ public final class Operator implements Workload {
   }
 
   private void work() {
-    var unused =
+    var _ =
         run.world()
             .await(
                 () ->

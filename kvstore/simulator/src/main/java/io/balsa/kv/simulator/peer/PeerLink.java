@@ -191,7 +191,7 @@ final class PeerLink {
     CompletableFuture<Bytes> result = to.server().onRequest(owner.self, request.body());
     RaftRuntime.Timer deadline =
         to.server().process.io().schedule(request.timeout(), () -> result.cancel(false));
-    var unused =
+    var _ =
         result.whenComplete((body, failure) -> {
           deadline.cancel();
           to.connection().toClient(() -> onResponse(request, body, failure));

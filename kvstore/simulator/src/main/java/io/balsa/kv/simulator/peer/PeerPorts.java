@@ -112,7 +112,7 @@ public final class PeerPorts {
                       ? () -> answer.complete(body)
                       : () -> fail.accept("no answer: " + failure.getMessage()));
       connection.toServer(() -> {
-        var unused = server.answer(question).whenComplete(reply);
+        var _ = server.answer(question).whenComplete(reply);
       });
       return answer.whenComplete((body, failure) -> connection.close());
     }

@@ -163,7 +163,7 @@ final class PeerTransport implements Transport, PeerPort.Connections {
   public void setEndpoint(NodeId peer, String endpoint) {
     String before = endpoints.put(peer, endpoint);
     if (!peer.equals(self)) {
-      var unused = connect(peer, endpoint);
+      var _ = connect(peer, endpoint);
     } else if (before != null && !before.equals(endpoint)) {
       peers.forEach((node, link) -> {
         SimConnection from = admitted.get(node);

@@ -21,7 +21,6 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.PublishedState;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.store.HeapStore;
-import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.testkit.world.World;
 import java.io.ByteArrayOutputStream;
@@ -87,7 +86,7 @@ final class Source {
 
   void change(int commands) {
     for (int i = 0; i < commands && !isBlocked; i++) {
-      var unused = state.apply(new EntryId(1, ++index), CommandCodec.encode(command()));
+      var _ = state.apply(new EntryId(1, ++index), CommandCodec.encode(command()));
     }
   }
 
@@ -123,7 +122,7 @@ final class Source {
   /** Returns the file that {@code snapshot save} would write. */
   byte[] snapshot() {
     PublishedState now = state.retain();
-    try (StoreSnapshot unused = now.snapshot();
+    try (var _ = now.snapshot();
         InputStream in =
             BboltEncoder.measure(EtcdExport.buckets(now, List.of()), () -> {}).open()) {
       ByteArrayOutputStream file = new ByteArrayOutputStream();

@@ -61,7 +61,7 @@ public interface Disk {
   /** Returns whether the path is a directory; false if that can't be determined. */
   default boolean isDirectory(Path path) {
     try {
-      var unused = list(path);
+      var _ = list(path);
       return true;
     } catch (IOException e) {
       return false;

@@ -131,7 +131,7 @@ final class Callbacks {
     private void discardAll(State next) {
       state = next;
       while (!tasks.isEmpty()) {
-        var unused = pop();
+        var _ = pop();
       }
     }
 
@@ -243,7 +243,7 @@ final class Callbacks {
       try {
         task.callback().run();
       } finally {
-        var unused = Thread.interrupted(); // It must not affect another subscriber.
+        var _ = Thread.interrupted(); // It must not affect another subscriber.
         finishTurn(task.mailbox());
       }
     }

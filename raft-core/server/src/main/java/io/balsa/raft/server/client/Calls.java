@@ -63,7 +63,7 @@ public final class Calls {
     }
     bytes += size;
     CompletableFuture<T> result = new Result<>();
-    var unused = result.whenComplete((value, thrown) -> release(size));
+    var _ = result.whenComplete((value, thrown) -> release(size));
     return result;
   }
 
@@ -87,7 +87,7 @@ public final class Calls {
       pending.add(call);
     }
     var timer = lane.schedule(timeout, () -> call.abort(SessionException.Reason.TIMED_OUT));
-    var unused =
+    var _ =
         call.result.whenComplete((result, thrown) -> {
           timer.cancel();
           synchronized (this) {

@@ -81,14 +81,14 @@ public final class ClusterClient {
       if (hosts.isForeign(host)) {
         dialer.disconnect(host); // Its name may have had a stale address.
       }
-      var unused = hosts.locate(host, GroupNames.LOCKS);
+      var _ = hosts.locate(host, GroupNames.LOCKS);
     }
     lane.schedule(DISCOVERY_PAUSE, this::discover);
   }
 
   void own(RaftSession<?> session) {
     sessions.add(session);
-    var unused = session.ended().whenComplete((done, failure) -> sessions.remove(session));
+    var _ = session.ended().whenComplete((done, failure) -> sessions.remove(session));
   }
 
   /** Fails all pending calls, and waits at most until the deadline for the end of the sessions. Idempotent. */

@@ -68,7 +68,7 @@ public final class Commands {
         task.run();
       } catch (RuntimeException e) {
         isDue.set(true);
-        var unused = Thread.interrupted(); // The flag would skip the pause.
+        var _ = Thread.interrupted(); // The flag would skip the pause.
         if (!closed.isDone()) {
           log.warn("a task of onSessionEnded has failed; repeating it in a second", e);
         }
@@ -88,8 +88,8 @@ public final class Commands {
 
   private void open(CompletableFuture<RaftSession<Bytes>> result) {
     var opening = OrderedProposer.openSession(channel, SessionLimits.DEFAULT, client.timer);
-    var unused = result.whenComplete((opened, failure) -> opening.cancel(false));
-    unused =
+    var _ = result.whenComplete((opened, failure) -> opening.cancel(false));
+    var _ =
         opening.whenComplete((opened, failure) -> {
           if (failure != null) {
             result.completeExceptionally(failure);

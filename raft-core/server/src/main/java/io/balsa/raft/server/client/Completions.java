@@ -80,7 +80,7 @@ final class Completions implements Executor {
     } catch (RuntimeException | Error e) {
       log.error("failed to complete a call", e);
     }
-    var unused = Thread.interrupted(); // It must not affect another continuation.
+    var _ = Thread.interrupted(); // It must not affect another continuation.
   }
 
   private synchronized @Nullable Runnable next(Object own) {

@@ -276,7 +276,7 @@ final class EventStream {
   }
 
   private void awaitNext(String host, Poll poll, long deadline) {
-    var unused =
+    var _ =
         poll.responses
             .remove()
             .thenAccept(outcome -> onOutcome(host, poll, deadline, outcome))
@@ -351,7 +351,7 @@ final class EventStream {
             .map(sent ->
                 sent.thenAcceptAsync(outcome -> onProbed(lacking, probe, behind, outcome), lane))
             .toArray(CompletableFuture<?>[]::new);
-    var unused =
+    var _ =
         CompletableFuture.allOf(answers)
             .whenCompleteAsync((done, failure) -> endProbe(probe, behind), lane);
   }

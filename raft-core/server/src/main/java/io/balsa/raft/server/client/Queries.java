@@ -48,7 +48,7 @@ final class Queries {
         completer,
         this::failure,
         call -> {
-          var unused =
+          var _ =
               route
                   .send(kind, body)
                   .thenAccept(outcome -> {

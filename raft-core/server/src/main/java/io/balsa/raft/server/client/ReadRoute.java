@@ -70,7 +70,7 @@ final class ReadRoute {
     }
     CompletableFuture<Outcome<Bytes>> attempt = sendTo(host.get(), kind, body, ATTEMPT_TIMEOUT);
     RaftRuntime.Timer timer = lane.repeat(SILENCE, () -> onSilence(host.get(), attempt));
-    var unused = attempt.thenRun(timer::cancel);
+    var _ = attempt.thenRun(timer::cancel);
     return attempt;
   }
 
@@ -156,7 +156,7 @@ final class ReadRoute {
 
   private void ask(String host) {
     if (asking.add(host)) {
-      var unused =
+      var _ =
           hosts
               .locate(host, group)
               .whenComplete((response, failure) -> {

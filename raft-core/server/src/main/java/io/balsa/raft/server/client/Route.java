@@ -84,7 +84,7 @@ final class Route {
     if (request.kind() == Kind.PROPOSE
         || request.kind() == Kind.REMAINDER) { // A query may be slow itself.
       var timer = lane.repeat(SILENCE, () -> onSilence(host, attempt));
-      var unused = attempt.whenComplete((outcome, failure) -> timer.cancel());
+      var _ = attempt.whenComplete((outcome, failure) -> timer.cancel());
     }
     return attempt;
   }
@@ -166,7 +166,7 @@ final class Route {
         return;
       }
     }
-    var unused =
+    var _ =
         hosts
             .locate(host, group)
             .whenComplete((response, failure) -> onLocated(host, response, failure));

@@ -79,7 +79,7 @@ final class StateReads {
     underWay.add(query);
     WireSubscribe.Builder request = WireSubscribe.newBuilder();
     query.map(Protobuf::wrap).ifPresent(request::setQuery);
-    var unused =
+    var _ =
         queries
             .send(Kind.SUBSCRIBE, Protobuf.encode(request), client.timeout(), StateReads::decode)
             .whenCompleteAsync(

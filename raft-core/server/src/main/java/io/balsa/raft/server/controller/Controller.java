@@ -122,7 +122,7 @@ public final class Controller {
         .filter(group -> !Metadata.isSettled(group) && !new Stops(group).hasFailed())
         .flatMap(group -> Placement.targets(group).stream())
         .anyMatch(liveness::isUnobserved)) {
-      var unused = probe(metadata, change);
+      var _ = probe(metadata, change);
     }
   }
 

@@ -23,7 +23,7 @@ final class Attempt {
    */
   void maybeStart(Supplier<CompletableFuture<Boolean>> action) {
     if (!isRunning && !hasFailed) {
-      var unused =
+      var _ =
           action
               .get()
               .whenCompleteAsync((isDone, failure) -> finish(failure == null && isDone), lane);

@@ -94,7 +94,7 @@ public final class DivergenceChecks implements AutoCloseable {
     checks.put(group, check);
     machine.comparisonState().observe(check);
     node.addListener(status -> check.onChange());
-    var unused = node.stopped().whenComplete((done, failure) -> checks.remove(group, check));
+    var _ = node.stopped().whenComplete((done, failure) -> checks.remove(group, check));
     return check;
   }
 

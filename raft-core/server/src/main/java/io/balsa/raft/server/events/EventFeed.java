@@ -114,7 +114,7 @@ public final class EventFeed {
         lane.execute(feed::answerAll);
       }
     });
-    var unused = node.stopped().whenComplete((done, failure) -> lane.execute(feed::close));
+    var _ = node.stopped().whenComplete((done, failure) -> lane.execute(feed::close));
     return feed;
   }
 
@@ -159,7 +159,7 @@ public final class EventFeed {
             ? node.readBarrier()
             : CompletableFuture.completedFuture(null);
     Poll poll = new Poll(wire);
-    var unused = poll.ended.thenRun(() -> buffer.memory().releasePoll(bytes));
+    var _ = poll.ended.thenRun(() -> buffer.memory().releasePoll(bytes));
     return caughtUp
         .thenCompose(any -> submit(poll))
         .whenComplete((outcome, failure) -> {
@@ -235,7 +235,7 @@ public final class EventFeed {
     }
 
     RaftRuntime.Timer timer = lane.schedule(PATIENCE, () -> answer(poll));
-    var unused = poll.ended.thenRun(timer::cancel);
+    var _ = poll.ended.thenRun(timer::cancel);
   }
 
   private void onEvents() {

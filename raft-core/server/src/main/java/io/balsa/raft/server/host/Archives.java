@@ -76,8 +76,7 @@ final class Archives {
           // release then brings the correct state back.
           archiver.requireSnapshotFrom(() -> check.loss().isEmpty() ? check.disputedAt() : 0);
           archivers.put(name, archiver);
-          var unused =
-              node.stopped().whenComplete((done, failure) -> archivers.remove(name, archiver));
+          var _ = node.stopped().whenComplete((done, failure) -> archivers.remove(name, archiver));
         });
   }
 
@@ -170,7 +169,7 @@ final class Archives {
             && !snapshots.isEmpty()
             && span.after().get().index() <= snapshots.get(0).last().index();
     if (!span.isResolved()) {
-      var unused = read(name, () -> reader.lastIndex(millis, span)); // Throws.
+      var _ = read(name, () -> reader.lastIndex(millis, span)); // Throws.
     } else if (isEarly) {
       throw new IllegalStateException(
           "the archive of %s doesn't reach back that far: its timeline %s can be restored from %s. Nothing was changed"

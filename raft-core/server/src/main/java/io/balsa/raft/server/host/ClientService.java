@@ -83,7 +83,7 @@ final class ClientService implements ClientHandler, LocalServer {
             events,
             new LagMonitor(node, timers));
     groups.put(name, served);
-    var unused = node.stopped().whenComplete((done, failure) -> groups.remove(name, served));
+    var _ = node.stopped().whenComplete((done, failure) -> groups.remove(name, served));
   }
 
   Optional<RaftNode<?>> node(String group) {

@@ -51,7 +51,7 @@ record DivergedReplicas(ServerContext server, Replicas replicas) {
     NodeStatus status = replica.status();
     if (isNeededForQuorum(status.membership(), status.self())
         || isNeededForQuorum(status.committedMembership(), status.self())) {
-      var unused = replica.node().orElseThrow().changeMembership(demotion(status));
+      var _ = replica.node().orElseThrow().changeMembership(demotion(status));
       throw new IllegalStateException("its replica is giving up its vote");
     }
     replicas.giveUp(group, "it has diverged, and an administrator has requested its repair");

@@ -136,7 +136,7 @@ public final class Host implements AutoCloseable {
         throw e.getCause() instanceof RaftException failure ? failure : e;
       }
     }
-    var unused = opened.exceptionally(this::fail);
+    var _ = opened.exceptionally(this::fail);
     context.host().onFailure(this::onHostFailure);
     // Serves clients only after the replicas are open, because an administrator must not act on an
     // incomplete list of replicas.
@@ -153,7 +153,7 @@ public final class Host implements AutoCloseable {
     if (!isClosing) {
       DataCorruptionException.findIn(failure).ifPresent(directory::recordDamage);
     }
-    var unused = fail(failure);
+    var _ = fail(failure);
   }
 
   private @Nullable Void fail(Throwable failure) {
@@ -276,7 +276,7 @@ public final class Host implements AutoCloseable {
 
     @Override
     public void onFailure(NodeStoppedException failure) {
-      var unused = fail(failure);
+      var _ = fail(failure);
     }
   }
 }

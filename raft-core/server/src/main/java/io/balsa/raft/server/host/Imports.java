@@ -214,7 +214,7 @@ public final class Imports {
     return CompletableFuture.supplyAsync(
         () -> {
           filled.join();
-          var unused = requireRunning(group);
+          var _ = requireRunning(group);
           log.info("{}: imported {}", server.name(), group.getName());
           return true;
         },

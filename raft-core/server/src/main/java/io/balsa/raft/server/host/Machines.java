@@ -221,7 +221,7 @@ final class Machines {
   }
 
   private void endProbe(String name) {
-    var unused = probes.remove(name);
+    var _ = probes.remove(name);
     try {
       if (probes.isEmpty()) {
         delete(probeRoot());

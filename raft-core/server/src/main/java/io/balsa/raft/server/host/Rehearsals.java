@@ -90,7 +90,7 @@ final class Rehearsals {
                 turn.complete(true);
               }
             });
-    var unused =
+    var _ =
         node.rehearseFinalization()
             .whenCompleteAsync(
                 (done, failure) -> {

@@ -118,7 +118,7 @@ record Replica(
     if (node.isPresent() && isRunning() && (last == null || last.isCompletedExceptionally())) {
       CompletableFuture<?> next = node.get().readBarrier();
       barrier.set(next);
-      var unused = next.thenRun(onCaughtUp);
+      var _ = next.thenRun(onCaughtUp);
     }
   }
 

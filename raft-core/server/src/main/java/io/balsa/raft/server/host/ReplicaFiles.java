@@ -388,7 +388,7 @@ final class ReplicaFiles {
   }
 
   private void delete(Path path) {
-    var unused =
+    var _ =
         onDisk(() -> {
           disk.deleteAll(path);
           disk.force(Objects.requireNonNull(path.getParent()));

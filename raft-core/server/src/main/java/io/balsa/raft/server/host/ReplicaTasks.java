@@ -73,7 +73,7 @@ final class ReplicaTasks {
         CompletableFuture.supplyAsync(
             () -> isClosed ? Optional.empty() : work.get(), pools.get(kind));
     tasks.put(group, new Task(next, new ArrayList<>()));
-    var unused = next.thenAccept(step -> step.ifPresent(any -> wakeAgent.accept(group)));
+    var _ = next.thenAccept(step -> step.ifPresent(any -> wakeAgent.accept(group)));
   }
 
   boolean isBusy(long group) {

@@ -340,7 +340,7 @@ final class Replicas {
     return attempt(group, name, "open", () -> load(GroupId.of(group), name, initial))
         .map(start ->
             () -> {
-              var unused =
+              var _ =
                   attempt(
                       group,
                       name,
@@ -438,7 +438,7 @@ final class Replicas {
       unstarted.remove(id.value());
       log.info("{}: opened its replica of {} (g{})", server.name(), name, id.value());
       listener.onOpen(name, node, machine, events, check);
-      var unused = node.startAsync().thenRun(() -> listener.onStatusChange(id.value()));
+      var _ = node.startAsync().thenRun(() -> listener.onStatusChange(id.value()));
       archives.startArchiver(name, node, check);
     };
   }
@@ -479,7 +479,7 @@ final class Replicas {
     open.put(
         id.value(),
         new Replica(id, statuses, node, stopped, closer, leaderSeenAt, new AtomicReference<>()));
-    var unused = stopped.whenComplete((done, failure) -> listener.onStatusChange(id.value()));
+    var _ = stopped.whenComplete((done, failure) -> listener.onStatusChange(id.value()));
     addListener.accept(status -> {
       if (hadLeader.getAndSet(status.leader().isPresent())) {
         leaderSeenAt.set(server.runtime().nanoTime());

@@ -47,7 +47,7 @@ final class RequestedSnapshots {
         || attempt.failure().isCompletedExceptionally()) {
       attempt = new Attempt(request.getVersion(), take(group.getId()));
       attempts.put(group.getId(), attempt);
-      var unused = attempt.failure().thenRun(onDone);
+      var _ = attempt.failure().thenRun(onDone);
     }
     if (!attempt.failure().isDone() || attempt.failure().isCompletedExceptionally()) {
       return group;

@@ -362,7 +362,7 @@ final class SupersededReplicas {
 
   private static void copyLog(GroupId group, LogStore source, LogStore target) {
     RestoredState stored = source.open(group);
-    var unused = target.open(group);
+    var _ = target.open(group);
     long batch = 1;
     target.persist(
         List.of(

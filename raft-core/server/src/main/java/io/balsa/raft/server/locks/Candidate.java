@@ -39,7 +39,7 @@ public final class Candidate {
     Hold hold = requests.get();
     hold.markAsLeadership();
     current = hold;
-    var unused =
+    var _ =
         hold.acquired
             .thenAcceptAsync(onElected, client.clock.callbacks)
             .handle((done, failure) -> failure == null ? 0 : onFailure(hold, failure))

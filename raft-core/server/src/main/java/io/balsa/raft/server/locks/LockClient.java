@@ -66,7 +66,7 @@ public final class LockClient {
     Hold hold =
         new Hold(this, request.setNumber(lastNumber.incrementAndGet()).build(), ttl, timeout);
     holds.add(hold);
-    var unusedRemoval = hold.released.thenRun(() -> holds.remove(hold));
+    var _ = hold.released.thenRun(() -> holds.remove(hold));
     if (isClosed || holds.size() > HOLDS_MAX) {
       hold.released.complete(null);
       hold.end(
@@ -78,7 +78,7 @@ public final class LockClient {
       return hold;
     }
     clock.execute(() -> start(hold));
-    var unused =
+    var _ =
         hold.acquired.whenComplete((delivered, failure) -> {
           if (delivered != hold) {
             hold.close();
@@ -143,7 +143,7 @@ public final class LockClient {
   /** Runs the task after the delay, unless the future completes first. */
   private void unless(CompletableFuture<?> future, long nanos, Runnable task) {
     RaftRuntime.Timer timer = clock.after(nanos, task);
-    var unused = future.whenComplete((result, failure) -> timer.cancel());
+    var _ = future.whenComplete((result, failure) -> timer.cancel());
   }
 
   private void callback(Runnable task) {
@@ -162,7 +162,7 @@ public final class LockClient {
 
   /** Like {@link #close}, but leaves the leases to expire, and ends the timers. */
   public void abandon() {
-    var unused = close();
+    var _ = close();
     clock.stop();
     List.copyOf(holds).forEach(hold -> hold.released.complete(null));
   }

@@ -164,7 +164,7 @@ final class LockLease {
     Update update = nextUpdate();
     Bytes command = Protobuf.encode(LocksWire.Command.newBuilder().setUpdate(update));
     long sentAt = clock.nanoTime();
-    var unused =
+    var _ =
         group
             .commands()
             .propose(

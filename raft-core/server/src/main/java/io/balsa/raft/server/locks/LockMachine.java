@@ -282,7 +282,7 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
     for (int i = 0; i < header.getTickets(); i++) {
       restored.add(read(Ticket.parser(), snapshot));
     }
-    var unused = restored.takeWoken(); // Their commands have published these grants.
+    var _ = restored.takeWoken(); // Their commands have published these grants.
     table = restored;
     epoch = header.getEpoch();
   }

@@ -63,7 +63,7 @@ final class LockMachineTest {
   }
 
   private void expire(List<Lease> leases) {
-    var unused =
+    var _ =
         apply(LocksWire.Command.newBuilder().setExpire(Expire.newBuilder().addAllLeases(leases)));
   }
 

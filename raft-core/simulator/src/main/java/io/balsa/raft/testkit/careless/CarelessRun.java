@@ -72,8 +72,8 @@ final class CarelessRun {
 
   private void keepBusy() {
     if (!isQuiet) {
-      var unused = site.write(lab.pick(site.running()), lab.pick(lab.groups));
-      var unusedReads = site.read(lab.pick(lab.groups));
+      var _ = site.write(lab.pick(site.running()), lab.pick(lab.groups));
+      var _ = site.read(lab.pick(lab.groups));
       if (lab.oneIn(4)) {
         mistakes.takeImages(lab.subset(site.running()));
       }

@@ -84,8 +84,7 @@ final class Machine {
     CompletableFuture<Optional<T>> answer = new CompletableFuture<>();
     caller.onCrash(() -> answer.complete(Optional.empty()));
     caller.spawn(() -> {
-      var unused =
-          call.get().handle((result, failure) -> answer.complete(Optional.ofNullable(result)));
+      var _ = call.get().handle((result, failure) -> answer.complete(Optional.ofNullable(result)));
     });
     return answer;
   }
@@ -156,7 +155,7 @@ final class Machine {
       started.checkAlive();
       server = running;
       startedAt = lab.world.now();
-      var unused =
+      var _ =
           running
               .stopped()
               .whenComplete(

@@ -123,7 +123,7 @@ final class Operator {
       site.running().stream()
           .filter(machine -> !machine.error.isEmpty())
           .forEach(advice::followError);
-      var unused = lab.world.await(() -> unready().isEmpty(), (step == 0 ? 2 : 1) * Lab.ELECTION);
+      var _ = lab.world.await(() -> unready().isEmpty(), (step == 0 ? 2 : 1) * Lab.ELECTION);
       lab.world.sleep(Math.min(step + 1, 5) * Lab.ELECTION / 5);
       ClusterStatus status = admin.status();
       site.cluster = site.cluster == NO_CLUSTER ? status.cluster() : site.cluster;

@@ -75,7 +75,7 @@ final class ClusterRun {
     if (hasLocks) {
       locks.useOnceMore();
     }
-    var unused = settle(center.sites.get(1));
+    var _ = settle(center.sites.get(1));
     if (hasLocks && world.isEnabled("lost-grants", 0.5)) {
       locks.loseGrant();
     } else if (live.contains("x") && world.isEnabled("stale-survivor", 0.4)) {

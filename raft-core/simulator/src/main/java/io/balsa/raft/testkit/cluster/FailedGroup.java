@@ -15,7 +15,7 @@ record FailedGroup(TwoSites center, Client operator, List<Host> hosts) {
   void check() {
     operator.attempt("create " + NAME, admin -> admin.createGroup(NAME));
     requireReady();
-    var unused =
+    var _ =
         operator.raft.group(NAME).propose(new Command(operator.site.cluster, NAME, 0, 1).encode());
     center.world.sleep(5 * World.SECOND);
     requireReady();

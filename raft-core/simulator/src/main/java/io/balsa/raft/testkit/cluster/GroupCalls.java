@@ -34,12 +34,12 @@ final class GroupCalls {
   }
 
   void create(Client client, String name) {
-    var unused = call(client, "create", name, true, admin -> admin.createGroup(name));
+    var _ = call(client, "create", name, true, admin -> admin.createGroup(name));
   }
 
   void delete(Client client, String name) {
     deletions.merge(name, 1, Integer::sum);
-    var unused = call(client, "delete", name, false, admin -> admin.deleteGroup(name));
+    var _ = call(client, "delete", name, false, admin -> admin.deleteGroup(name));
   }
 
   /**

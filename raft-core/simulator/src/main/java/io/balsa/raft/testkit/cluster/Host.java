@@ -155,7 +155,7 @@ final class Host extends Machine {
       used.owner = name;
       used.isBeyondRepair = false;
       server = running;
-      var unused =
+      var _ =
           running
               .stopped()
               .exceptionally(failure -> onFailure(started, failure, used.disk.errors() > errors));
@@ -175,7 +175,7 @@ final class Host extends Machine {
         movedFrom = elsewhere.group(1);
         stop(0);
       } else {
-        var unused = onFailure(started, e, used.disk.errors() > errors);
+        var _ = onFailure(started, e, used.disk.errors() > errors);
       }
     }
   }
@@ -250,7 +250,7 @@ final class Host extends Machine {
 
   void swapDirectories(Host other) {
     other.stop(0);
-    var unused = other.mount(mount(other.directory, 0), 0);
+    var _ = other.mount(mount(other.directory, 0), 0);
   }
 
   /** Gives the host an empty directory, and returns the former one. */
@@ -266,7 +266,7 @@ final class Host extends Machine {
   /** Gives a host that isn't in the cluster an empty directory. Unlike {@link #empty}, this can't excuse a later recovery. */
   void reinstall() {
     center.note(this, "is installed anew");
-    var unused = mount(new Directory(center.world, endpoint), 0);
+    var _ = mount(new Directory(center.world, endpoint), 0);
     site.damage.forgetDirectory(name);
   }
 

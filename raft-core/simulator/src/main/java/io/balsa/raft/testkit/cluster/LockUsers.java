@@ -55,9 +55,9 @@ final class LockUsers {
     Client client = center.pick(clients);
     long holdNanos = holdsLong ? ttl.toNanos() : center.someNanos() / 2;
     if (center.oneIn(3) && host.cluster() == site.cluster && host.server().isPresent()) {
-      var unused = acquire(host.server().get(), host.process().orElseThrow(), timeout, holdNanos);
+      var _ = acquire(host.server().get(), host.process().orElseThrow(), timeout, holdNanos);
     } else {
-      var unused = acquire(client.raft, client.process, timeout, holdNanos);
+      var _ = acquire(client.raft, client.process, timeout, holdNanos);
     }
   }
 
@@ -110,7 +110,7 @@ final class LockUsers {
     } else {
       center.world.reached("LOCK_LOST");
       unreportedLosses++;
-      var unused = hold.lost().whenComplete((done, failure) -> unreportedLosses--);
+      var _ = hold.lost().whenComplete((done, failure) -> unreportedLosses--);
     }
   }
 

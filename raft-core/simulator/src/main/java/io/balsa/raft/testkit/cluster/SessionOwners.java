@@ -78,7 +78,7 @@ final class SessionOwners {
     Command unread = newTake(client, name);
     AtomicBoolean isTold = new AtomicBoolean();
     group.onSessionEnded(() -> isTold.set(true));
-    var unused =
+    var _ =
         group.propose(
             unread.encode(),
             Client.TIMEOUT,

@@ -59,18 +59,18 @@ final class User {
               host.process()
                   .ifPresent(process ->
                       process.spawn(() -> {
-                        var unused = propose(server, process, group);
+                        var _ = propose(server, process, group);
                       })));
     } else if (pending < PENDING_MAX) {
       pending++;
       client.process.spawn(() -> {
         ReadMode mode = center.oneIn(2) ? ReadMode.LOCAL : ReadMode.LINEARIZABLE;
         while (center.oneIn(4)) {
-          var unused = propose(client.raft, client.process, group);
+          var _ = propose(client.raft, client.process, group);
         }
         var call =
             center.oneIn(3) ? query(group, mode) : propose(client.raft, client.process, group);
-        var unused = call.thenRun(() -> pending--);
+        var _ = call.thenRun(() -> pending--);
       });
       if (losesResponses && center.oneIn(6)) {
         center.world.after(center.random.nextLong(3 * World.MILLI), this::disconnect);

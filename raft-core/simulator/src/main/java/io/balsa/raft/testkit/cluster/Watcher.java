@@ -121,7 +121,7 @@ final class Watcher {
   }
 
   private void readAfter(Chain event, @Nullable Era itsEra) {
-    var unused =
+    var _ =
         client
             .raft
             .group(group)

@@ -43,7 +43,7 @@ public final class ManualRuntime implements RaftRuntime {
 
   /** Lets time pass, and runs each task at its due time. */
   public void advance(Duration time) {
-    var unused = runUntil(() -> false, time);
+    var _ = runUntil(() -> false, time);
   }
 
   /** @throws IllegalStateException if the future is still incomplete after an hour of virtual time */
@@ -153,7 +153,7 @@ public final class ManualRuntime implements RaftRuntime {
     @Override
     public Timer schedule(Duration delay, Runnable task) {
       Timer timer = new ManualTimer();
-      var unused = add(delay, task, timer);
+      var _ = add(delay, task, timer);
       return timer;
     }
 
@@ -170,7 +170,7 @@ public final class ManualRuntime implements RaftRuntime {
             repeat(pause, task, timer);
             task.run();
           };
-      var unused = add(pause, run, timer);
+      var _ = add(pause, run, timer);
     }
 
     @Override

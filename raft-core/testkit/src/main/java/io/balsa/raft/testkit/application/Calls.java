@@ -34,7 +34,7 @@ final class Calls {
       Consumer<T> check) {
     Call call = new Call(method, future);
     open.add(call);
-    var unused =
+    var _ =
         future.whenComplete((result, failure) -> {
           open.remove(call);
           if (!process.isAlive() || future.isCancelled()) {

@@ -254,7 +254,7 @@ final class Group {
     NodeStatus led = leader.node().status();
     for (Replica<?> replica : replicas) {
       if (!led.membership().contains(replica.id)) {
-        var unused = leader.node().addMember(replica.id, replica.id.value());
+        var _ = leader.node().addMember(replica.id, replica.id.value());
       }
       if (!led.membership().isVoter(replica.id)
           || replica.node().status().appliedIndex() < led.lastIndex()) {

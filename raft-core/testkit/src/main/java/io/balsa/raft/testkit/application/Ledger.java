@@ -183,7 +183,7 @@ class Ledger implements StateMachine<Long> {
       default -> {
         replica.note("has a state machine that blocks");
         stage.world.after(stage.random.nextLong(stage.elections(5)), replica::readLocally);
-        var unused =
+        var _ =
             process.await(
                 stage.phaseEnd(), Duration.ofNanos(stage.random.nextLong(stage.elections(20))));
         checkOpen();

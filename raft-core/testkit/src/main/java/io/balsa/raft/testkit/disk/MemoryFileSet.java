@@ -34,7 +34,7 @@ public final class MemoryFileSet implements Snapshot {
   /** Returns the original bytes from the stream of a snapshot that this class has written. */
   public static byte[] read(InputStream snapshot) throws IOException {
     ByteArrayOutputStream state = new ByteArrayOutputStream();
-    var unused = FileUnpacker.unpackAll(snapshot, part -> state);
+    var _ = FileUnpacker.unpackAll(snapshot, part -> state);
     return state.toByteArray();
   }
 

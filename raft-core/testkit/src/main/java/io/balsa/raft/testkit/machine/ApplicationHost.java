@@ -94,7 +94,7 @@ final class ApplicationHost extends Machine {
       RaftServer running = builder.start();
       process.checkAlive();
       server = running;
-      var unused =
+      var _ =
           running
               .stopped()
               .whenComplete((done, failure) -> Optional.ofNullable(failure).ifPresent(onFailure));

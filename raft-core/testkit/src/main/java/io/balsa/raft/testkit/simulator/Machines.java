@@ -59,7 +59,7 @@ final class Machines<S extends StateMachine<?>> implements AutoCloseable {
   S create() {
     if (hasDirectories()) {
       S state = open(newDirectory());
-      var unused = ((DurableStateMachine<?>) state).lastApplied(); // must be the first call
+      var _ = ((DurableStateMachine<?>) state).lastApplied(); // must be the first call
       return state;
     }
     S state = own(workload.create());

@@ -116,7 +116,7 @@ final class NodeRequests {
     }
     long id = calls++;
     open.put(id, call);
-    var unused =
+    var _ =
         start
             .apply(id)
             .whenComplete((result, failure) -> complete(id, () -> onFailure(call, failure)));

@@ -143,7 +143,7 @@ class ObservedMachine<S extends StateMachine<?>> implements StateMachine<Object>
     S replica = machines.create();
     try {
       for (long index = 1; index <= through.index(); index++) {
-        var unused = EntryResult.apply(replica, committed(index), node.value());
+        var _ = EntryResult.apply(replica, committed(index), node.value());
       }
     } catch (ApplicationFailure located) {
       return located;

@@ -78,7 +78,7 @@ final class QuiescencePhase<S extends StateMachine<?>> {
     simulation.world().sleep(2 * electionNanos()); // The last timer writes the commit hint.
     long timeout = simulation.swarm().raft.readTimeoutNanos() * 5 / 4 + electionNanos();
     CompletableFuture<Void> gate = new CompletableFuture<>();
-    var unused =
+    var _ =
         node.raftNode()
             .query(ReadMode.LOCAL, () -> node.process().await(gate, Duration.ofNanos(2 * timeout)));
     CompletableFuture<?> read = node.raftNode().query(ReadMode.LOCAL, () -> true);

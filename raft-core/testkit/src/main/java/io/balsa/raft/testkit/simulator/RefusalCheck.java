@@ -39,8 +39,7 @@ final class RefusalCheck<S extends StateMachine<?>> {
     Entry last;
     do {
       last = log.get(replayed++);
-      var unused =
-          EntryResult.apply(replay, refused.contains(last.id()) ? Entry.noop(last.id()) : last);
+      var _ = EntryResult.apply(replay, refused.contains(last.id()) ? Entry.noop(last.id()) : last);
     } while (!last.id().equals(entry.id()));
     if (!machines.digest(replay).equals(machines.digest(reference))) {
       List<String> texts = StateText.of(List.of(reference, replay));

@@ -222,7 +222,7 @@ final class Run<S extends StateMachine<?>> {
    * chosen can then lose the election if the other voters have longer logs.
    */
   private void awaitStableLeader(List<SimNode<S>> majority) {
-    var unused =
+    var _ =
         simulation.await(
             () -> majority.stream().anyMatch(this::isStableLeader),
             PROGRESS_ELECTIONS * electionNanos());
@@ -327,7 +327,7 @@ final class Run<S extends StateMachine<?>> {
             if (isStableLeader(node) && membership.priority(node.id()) == highest) {
               return true;
             } else if (node.isLeader() && simulation.mayBePinned(node)) {
-              var unused = node.raftNode().transferLeadership(); // ends the pin
+              var _ = node.raftNode().transferLeadership(); // ends the pin
             }
           }
           return false;

@@ -19,7 +19,7 @@ final class SessionCheck<S extends StateMachine<SessionResult<R>>, R> {
     S replica = (S) simulation.machines().create();
     SessionHistory sessions = new SessionHistory();
     for (Entry entry : simulation.invariants().committed().entries()) {
-      var unused = EntryResult.apply(replica, entry);
+      var _ = EntryResult.apply(replica, entry);
       sessions.apply(entry);
       if (sessions.isDuplicate()) {
         simulation.reached(Coverage.SESSION_DUPLICATE_SUPPRESSED);

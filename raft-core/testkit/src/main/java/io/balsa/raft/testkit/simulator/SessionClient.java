@@ -111,19 +111,19 @@ final class SessionClient<R> implements RaftSession.Timer {
       CompletableFuture<RaftSession<R>> opened =
           RaftSession.open(this::proposeAnywhere, limits, this);
       opening = opened;
-      var unused = opened.thenAccept(open -> session = open);
+      var _ = opened.thenAccept(open -> session = open);
     }
   }
 
   private void endSession() {
     if (session != null) {
-      var unused = session.close();
+      var _ = session.close();
     }
   }
 
   private void startWork(RaftSession<R> openSession) {
     pendingWork++;
-    var unused =
+    var _ =
         work.start(openSession, random)
             .whenComplete((result, failure) -> {
               pendingWork--;
@@ -165,7 +165,7 @@ final class SessionClient<R> implements RaftSession.Timer {
   private CompletableFuture<Outcome<SessionResult<R>>> proposeAnywhere(Bytes attempt) {
     CompletableFuture<Outcome<SessionResult<R>>> future = new CompletableFuture<>();
     long sentAt = simulation.world().now();
-    var unused =
+    var _ =
         future.thenAccept(
             outcome -> simulation.sessionExpiry().onOutcome(attempt, sentAt, outcome));
     choose().ifPresent(node -> propose(attempt, node, future));

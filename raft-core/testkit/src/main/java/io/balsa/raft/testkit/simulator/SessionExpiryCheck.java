@@ -42,7 +42,7 @@ final class SessionExpiryCheck {
   void onProposed(Bytes command) {
     if (command.startsWith(REPORT)) {
       reportsProposedAt.put(command, simulation.world().now());
-      var unused = simulation.history().attempted(simulation.nextNumber(), command);
+      var _ = simulation.history().attempted(simulation.nextNumber(), command);
     }
   }
 

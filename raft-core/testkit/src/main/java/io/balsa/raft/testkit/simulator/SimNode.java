@@ -424,13 +424,13 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
   void transferLeadership(NodeId target) {
     if (isRunning() && !isWitness()) {
       simulation.onNamedAsLeader(target);
-      var unused = raftNode().transferLeadership(target);
+      var _ = raftNode().transferLeadership(target);
     }
   }
 
   void takeSnapshot() {
     if (isRunning() && !isWitness()) {
-      var unused = raftNode().takeSnapshot();
+      var _ = raftNode().takeSnapshot();
     }
   }
 

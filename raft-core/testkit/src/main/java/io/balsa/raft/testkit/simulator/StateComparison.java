@@ -78,7 +78,7 @@ final class StateComparison<S extends StateMachine<?>> {
 
   private Object digestAt(long index) {
     while (digests.size() <= index) {
-      var unused = EntryResult.apply(other, log.entry(digests.size()));
+      var _ = EntryResult.apply(other, log.entry(digests.size()));
       digests.add(machines.digest(other));
     }
     return digests.get(Math.toIntExact(index));
@@ -216,7 +216,7 @@ final class StateComparison<S extends StateMachine<?>> {
 
   private void apply(S replica, long fromIndex, long throughIndex) {
     for (long index = fromIndex; index <= throughIndex; index++) {
-      var unused = EntryResult.apply(replica, log.entry(index));
+      var _ = EntryResult.apply(replica, log.entry(index));
     }
   }
 

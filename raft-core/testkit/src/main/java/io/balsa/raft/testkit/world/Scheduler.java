@@ -121,7 +121,7 @@ final class Scheduler {
     }
     Waiter waiter = new Waiter();
     queue.after(timeoutNanos, waiter);
-    var unused =
+    var _ =
         future.handle((result, error) -> {
           queue.after(waiter.pool == null ? 0 : waiter.pool.process.wakeUpNanos(), waiter);
           return true;

@@ -23,7 +23,7 @@ public record SimDialer(SimNetwork network, SimProcess process) implements Diale
     SimConnection connection = new SimConnection(network, process, host.process, fail, () -> {});
     var timer = process.io.schedule(timeout, fail);
     connection.toServer(() -> {
-      var unused =
+      var _ =
           handler
               .handle(Optional.empty(), request)
               .whenComplete((body, failure) -> {
@@ -33,7 +33,7 @@ public record SimDialer(SimNetwork network, SimProcess process) implements Diale
                     isLost || failure != null ? fail : () -> response.complete(body));
               });
     });
-    var unused =
+    var _ =
         response.whenComplete((body, failure) -> {
           timer.cancel();
           connection.close();

@@ -118,7 +118,7 @@ final class SimPool implements RaftRuntime.Lane {
       }
     } finally {
       world.scheduler.current = null;
-      var unused = Thread.interrupted();
+      var _ = Thread.interrupted();
     }
   }
 

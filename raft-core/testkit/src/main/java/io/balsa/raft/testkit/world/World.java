@@ -104,7 +104,7 @@ public final class World implements AutoCloseable {
 
   /** Blocks while the time passes. */
   public void sleep(long nanos) {
-    var unused = await(new CompletableFuture<>(), nanos);
+    var _ = await(new CompletableFuture<>(), nanos);
   }
 
   /** Blocks until the future is complete or the time has passed. Returns whether it is complete, normally or not. */

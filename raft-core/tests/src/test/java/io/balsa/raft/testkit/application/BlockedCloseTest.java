@@ -50,7 +50,7 @@ final class BlockedCloseTest {
             .bootstrap(List.of(A));
     RaftNode<?> node = host.openGroup(GroupId.DEFAULT, new RegisterMap(), List.of(A));
     node.awaitLeader(Duration.ofSeconds(10));
-    var unused = node.query(ReadMode.LOCAL, () -> process.join(queryEnd));
+    var _ = node.query(ReadMode.LOCAL, () -> process.join(queryEnd));
     world.sleep(World.SECOND);
     process.spawn(host::close);
     world.sleep(World.SECOND);

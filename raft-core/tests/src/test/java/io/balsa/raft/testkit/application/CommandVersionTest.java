@@ -232,7 +232,7 @@ final class CommandVersionTest {
     for (RaftNode<Long> each : List.of(node, b.host.openGroup(GROUP, new Versions(2), initial))) {
       each.addListener(status -> {
         if (status.isLeader() && status.commitIndex() == 0) {
-          var unused = each.propose(Bytes.ofLong(0));
+          var _ = each.propose(Bytes.ofLong(0));
         }
       });
     }

@@ -118,7 +118,7 @@ final class GroupDeletionTest {
       InvocationHandler slowOpen =
           (proxy, method, arguments) -> {
             if (method.getName().equals("open")) {
-              var unused = process.await(new CompletableFuture<>(), PAUSE);
+              var _ = process.await(new CompletableFuture<>(), PAUSE);
             }
             calls.add(method.getName());
             return method.invoke(store, arguments);

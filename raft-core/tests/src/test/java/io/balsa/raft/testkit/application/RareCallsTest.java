@@ -106,7 +106,7 @@ final class RareCallsTest {
   void takeSnapshotCompletesAfterAnAbandonedTransfer() {
     RaftNode<?> a = open(A, new RegisterMap(), A);
     a.awaitLeader(MINUTE);
-    var unused = sendChunks(a, 0);
+    var _ = sendChunks(a, 0);
     var snapshot = a.takeSnapshot();
     runtime.advance(MINUTE.multipliedBy(2));
     assertThat(snapshot).isCompleted();
@@ -306,7 +306,7 @@ final class RareCallsTest {
         };
     RaftNode<?> a = open(A, full, A);
     a.awaitLeader(MINUTE);
-    var unused = a.propose(Bytes.ofLong(1));
+    var _ = a.propose(Bytes.ofLong(1));
     runtime.advance(MINUTE);
     var read = a.query(ReadMode.LOCAL, () -> true);
     runtime.advance(MINUTE);

@@ -73,7 +73,7 @@ final class ArchiverTest {
     ArchiveCursor cursor = reader.after(1);
     for (int i = 0; i < 50; i++) {
       long last = group.write(1);
-      var unused = cursor.next();
+      var _ = cursor.next();
       assertThat(cursor.position().index()).isGreaterThanOrEqualTo(last - 5);
     }
     group.flush();

@@ -105,7 +105,7 @@ final class RestoreTest {
       DurableHash machine = new DurableHash();
       var snapshots = new MemorySnapshotStore();
       try (var log = FileLogStore.at(dir.resolve("log" + index))) {
-        var unused =
+        var _ =
             archive
                 .readLatest()
                 .restoreNode(
@@ -156,7 +156,7 @@ final class RestoreTest {
     Membership members = Membership.ofVoters(List.of(id));
     var log = new MemoryLogStore();
     var snapshots = new MemorySnapshotStore();
-    var unused =
+    var _ =
         archive
             .read("t1")
             .restoreNode(
@@ -225,7 +225,7 @@ final class RestoreTest {
 
     assertThatThrownBy(() -> reader.restore(new ArchivedGroup.Hash(), LogPoint.LATEST))
         .hasMessageContaining("has version 2");
-    var unused =
+    var _ =
         reader.restoreNode(
             new HashOfVersion2(),
             LogPoint.LATEST,
@@ -249,7 +249,7 @@ final class RestoreTest {
     runtime.join(archiver.flush());
 
     var restored = new HashOfVersion2();
-    var unused = archive.read("t2").restore(restored, LogPoint.LATEST);
+    var _ = archive.read("t2").restore(restored, LogPoint.LATEST);
 
     assertThat(restored.versions.values()).containsExactly(0, 2);
   }
@@ -273,7 +273,7 @@ final class RestoreTest {
     runtime.join(startArchiver(node, own, Timeline.first("t1")).flush());
     var log = new MemoryLogStore();
 
-    var unused =
+    var _ =
         own.read("t1")
             .restoreNode(
                 new HashOfVersion2(),

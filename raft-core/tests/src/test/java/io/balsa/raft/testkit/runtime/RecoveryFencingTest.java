@@ -112,7 +112,7 @@ final class RecoveryFencingTest {
     }
 
     void recover() {
-      var unused =
+      var _ =
           OfflineLog.makeOnlyVoter(log, snapshots, GROUP, id, Optional.empty(), Membership::data);
       log = log.reopen();
     }
@@ -191,8 +191,8 @@ final class RecoveryFencingTest {
     n1.add(1);
     n2.add(2);
 
-    var unused = runtime.join(n1.node.addMember(n2.id, "n2"));
-    var unusedToo = runtime.join(n2.node.addMember(n1.id, "n1"));
+    var _ = runtime.join(n1.node.addMember(n2.id, "n2"));
+    var _ = runtime.join(n2.node.addMember(n1.id, "n1"));
     runtime.advance(SETTLE);
 
     assertThat(n1.add(10).epoch()).isEqualTo(n2.add(20).epoch());
@@ -206,7 +206,7 @@ final class RecoveryFencingTest {
     n2.wipe();
     start(n1, n2);
     n1.add(1);
-    var unused = runtime.join(n1.node.addMember(n2.id, "n2"));
+    var _ = runtime.join(n1.node.addMember(n2.id, "n2"));
     runtime.advance(SETTLE);
     stop(n1, n2);
 

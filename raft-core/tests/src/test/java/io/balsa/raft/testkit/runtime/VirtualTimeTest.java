@@ -303,7 +303,7 @@ final class VirtualTimeTest {
     runtime.runDueTasks();
     machine.room = Integer.MAX_VALUE;
     machine.isBroken = true;
-    var unused = node.propose(Bytes.ofLong(1));
+    var _ = node.propose(Bytes.ofLong(1));
     runtime.advance(MINUTE);
     assertThat(snapshot).isCompletedExceptionally();
     assertThat(machine.flushes).isZero();

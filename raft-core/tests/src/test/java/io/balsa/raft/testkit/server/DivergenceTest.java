@@ -466,7 +466,7 @@ final class DivergenceTest extends DivergingAccounts {
     install();
     List<Long> seen = new ArrayList<>();
     servers.add(GROUP, -30);
-    var unused =
+    var _ =
         servers
             .server("n1")
             .group(GROUP)

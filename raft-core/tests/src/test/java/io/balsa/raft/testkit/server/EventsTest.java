@@ -73,7 +73,7 @@ final class EventsTest {
     runtime
         .lane("timeout")
         .schedule(timeout, () -> result.completeExceptionally(new IOException("timeout")));
-    var unused =
+    var _ =
         dialer
             .request(host, request, timeout)
             .whenComplete((response, failure) -> {
@@ -348,7 +348,7 @@ final class EventsTest {
             .follow(
                 state -> {
                   seen.add("state");
-                  var unused = Integer.parseInt(state.getOrDefault("a", "0"));
+                  var _ = Integer.parseInt(state.getOrDefault("a", "0"));
                 },
                 event -> seen.add(Integer.valueOf(event.value().orElseThrow()).toString()));
     runtime.join(subscription.started());

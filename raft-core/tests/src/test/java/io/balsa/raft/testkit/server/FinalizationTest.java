@@ -123,7 +123,7 @@ final class FinalizationTest {
   void objectKeepsItsStateIfTheFinalizationCannotReloadIt(String newFlaw) {
     upgradeWith(newFlaw);
 
-    var unused = cluster.node("a", "g").finalizeUpgrade();
+    var _ = cluster.node("a", "g").finalizeUpgrade();
     cluster.runtime.advance(SETTLE);
 
     assertThat(versionOf("g")).isEqualTo(2);

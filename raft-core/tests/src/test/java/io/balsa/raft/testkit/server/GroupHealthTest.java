@@ -42,7 +42,7 @@ final class GroupHealthTest {
   }
 
   private void sendNegative() {
-    var unused = servers.client().group("bad").propose(Bytes.ofLong(-1));
+    var _ = servers.client().group("bad").propose(Bytes.ofLong(-1));
     world.sleep(10 * World.SECOND);
   }
 

@@ -272,7 +272,7 @@ final class MishapTest {
   void blockedStateMachineStopsNoAdministration() {
     servers.blockedByNegatives.addAll(FIRST);
     servers.install();
-    var unused = servers.client().group("a").propose(Bytes.ofLong(-1));
+    var _ = servers.client().group("a").propose(Bytes.ofLong(-1));
     world.sleep(5 * World.SECOND);
     servers.admin().deleteGroup("a");
 

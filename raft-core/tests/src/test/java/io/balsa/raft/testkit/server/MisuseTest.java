@@ -41,7 +41,7 @@ final class MisuseTest {
     cluster.install(builder -> builder.group("g", directory -> new Servers.Counter()), "a");
     long before = cluster.node("a", "g").status().lastIndex();
 
-    var unused =
+    var _ =
         RaftSession.open(
             this::sendAndForget,
             SessionLimits.DEFAULT.withTtl(ofDays(3650)),
@@ -64,8 +64,7 @@ final class MisuseTest {
             .setGroup("g")
             .setBody(Protobuf.wrap(SessionCodec.encodeCommands(List.of(command))))
             .build();
-    var unused =
-        cluster.network.dialer().request("a", Bytes.wrap(request.toByteArray()), ofSeconds(1));
+    var _ = cluster.network.dialer().request("a", Bytes.wrap(request.toByteArray()), ofSeconds(1));
     return new CompletableFuture<>();
   }
 
@@ -119,7 +118,7 @@ final class MisuseTest {
             warnings(
                 "locks.LockLease",
                 () -> {
-                  var unused = locks.acquire("printer");
+                  var _ = locks.acquire("printer");
                 }))
         .singleElement()
         .asString()
@@ -161,7 +160,7 @@ final class MisuseTest {
     runtime.join(client.group("g").propose(Bytes.ofLong(0)));
     for (int query = 0; query < 3; query++) {
       int size = (int) Math.min(16_000_000, room.get() - 1100);
-      var unused = client.group("g").query(ReadMode.LOCAL, Bytes.wrap(new byte[size]));
+      var _ = client.group("g").query(ReadMode.LOCAL, Bytes.wrap(new byte[size]));
       runtime.advance(Duration.ofMillis(300));
     }
     assertThat(runtime.await(client.locks().acquire("x"), ofSeconds(1))).isTrue();

@@ -242,7 +242,7 @@ final class OutvotedReplicaTest extends RepairFixture {
   @Test
   void replicaIsMarkedAlthoughAContinuationOfItsFailureBlocks() throws IOException {
     assertMarkedIfOutvotedAfter(node -> {
-      var unused = node.stopped().whenComplete((done, failure) -> hang());
+      var _ = node.stopped().whenComplete((done, failure) -> hang());
     });
   }
 

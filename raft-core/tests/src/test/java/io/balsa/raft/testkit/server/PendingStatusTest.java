@@ -34,7 +34,7 @@ final class PendingStatusTest {
     servers.settings = (host, builder) -> builder.replicas(1);
     servers.install();
     FIRST.forEach(host -> servers.disk(host).fill(World.FOREVER));
-    var unused = servers.client().group("a").propose(Bytes.wrap(new byte[1 << 20]));
+    var _ = servers.client().group("a").propose(Bytes.wrap(new byte[1 << 20]));
     world.sleep(10 * World.SECOND);
 
     assertThat(servers.admin().status().pending())

@@ -160,7 +160,7 @@ final class RelocationTest {
     for (int change = 1; change <= 40; change++) {
       disk.restore(servers.disk("n1").copy());
       disk.beforeChange(change, disk::losePower);
-      var unused = servers.launch("n1", "n1x");
+      var _ = servers.launch("n1", "n1x");
       world.sleep(50 * World.MILLI);
       disk.heal();
       disk.losePower();

@@ -206,7 +206,7 @@ final class RemoteLocksTest {
   @Test
   void leaderThatStepsDownStopsItsWorkBeforeAnotherLeads() {
     List<LockHold> terms = new ArrayList<>();
-    var unused = a.locks.elect("x", "a", terms::add);
+    var _ = a.locks.elect("x", "a", terms::add);
     runtime.advance(ofSeconds(1));
     LeaderElection next = b.locks.elect("x", "b", terms::add);
     LockHold leadership = terms.get(0);

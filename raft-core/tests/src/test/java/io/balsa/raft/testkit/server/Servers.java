@@ -344,7 +344,7 @@ final class Servers {
     LogStore log = FileLogStore.on(files, copy.resolve("log"), 1 << 20);
     SnapshotStore snapshots = FileSnapshotStore.on(files, copy.resolve("snapshots"));
     GroupId group = log.groups().firstKey();
-    var unused =
+    var _ =
         OfflineLog.makeOnlyVoter(log, snapshots, group, self, Optional.empty(), Membership::data);
     log.close();
     SimNetwork isolated =

@@ -121,13 +121,13 @@ final class SessionsTest {
     for (int i = 0; i < texts.size(); i++) {
       losesResponses = i >= 10 && i < 15;
       isCutOff = i >= 40 && i < 50;
-      var unused = group.propose(Bytes.utf8(texts.get(i)));
+      var _ = group.propose(Bytes.utf8(texts.get(i)));
       if (i == 20) {
         cluster
             .servers
             .keySet()
             .forEach(host -> {
-              var unusedTransfer = cluster.node(host, "g").transferLeadership();
+              var _ = cluster.node(host, "g").transferLeadership();
             });
       }
       runtime.advance(ofMillis(i >= 35 && i < 50 ? 1_000 : 2));
@@ -224,7 +224,7 @@ final class SessionsTest {
     AtomicInteger runs = new AtomicInteger();
     group.onSessionEnded(() -> {
       if (runs.incrementAndGet() < 3) {
-        var unused = group.propose(TAKE, TIMEOUT, result -> result.slice(99));
+        var _ = group.propose(TAKE, TIMEOUT, result -> result.slice(99));
         throw new IllegalStateException("by the test");
       }
     });
@@ -237,7 +237,7 @@ final class SessionsTest {
   @Test
   void takeBehindALostOneIsNotDelivered() {
     start("a");
-    var unused = group.propose(TAKE, TIMEOUT, result -> result.slice(99));
+    var _ = group.propose(TAKE, TIMEOUT, result -> result.slice(99));
     var behind = group.propose(TAKE);
     assertThatThrownBy(() -> runtime.join(behind)).hasMessageContaining("expired");
   }
@@ -267,7 +267,7 @@ final class SessionsTest {
           callback.equals("command")
               ? group.propose(Bytes.EMPTY, Duration.ZERO)
               : group.query(ReadMode.LOCAL, Bytes.EMPTY, Duration.ZERO);
-      var unused = call.whenComplete((result, timeout) -> block.run());
+      var _ = call.whenComplete((result, timeout) -> block.run());
       isCutOff = false;
     }
     runtime.join(returned);
@@ -291,7 +291,7 @@ final class SessionsTest {
               steps.add("stuck");
             });
     for (String text : List.of("1", "2", "3")) {
-      var unused = group.propose(Bytes.utf8(text)).thenRun(() -> steps.add(text));
+      var _ = group.propose(Bytes.utf8(text)).thenRun(() -> steps.add(text));
     }
 
     runtime.join(slow);

@@ -393,7 +393,7 @@ final class UpgradeTest {
       assertThat(propose(command.slice(0, at))).isInstanceOf(Outcome.Refused.class);
       byte[] damaged = command.toByteArray();
       damaged[at] ^= 0x15;
-      var unused = propose(Bytes.wrap(damaged));
+      var _ = propose(Bytes.wrap(damaged));
     }
     assertThat(runtime.join(a.orders.size())).isPositive();
   }
@@ -531,7 +531,7 @@ final class UpgradeTest {
     cluster.install(builder -> builder.group("orders", objects), "a");
     shortages.set(2); // in the command, and then in the constructor
 
-    var unused = nextNumber();
+    var _ = nextNumber();
     runtime.advance(Duration.ofSeconds(25));
     assertThat(cluster.server("a").unhealthyGroups().get("orders")).contains("again after 20 s");
     runtime.advance(Duration.ofSeconds(15));

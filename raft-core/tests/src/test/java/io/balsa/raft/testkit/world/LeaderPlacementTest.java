@@ -71,7 +71,7 @@ final class LeaderPlacementTest {
     try (Sites sites = new Sites(1, MILLI)) {
       for (int group = 1; group <= 10; group++) {
         for (Host host : sites.hosts) {
-          var unused = host.raft.openGroup(GroupId.of(group), new Stateless(), VOTERS);
+          var _ = host.raft.openGroup(GroupId.of(group), new Stateless(), VOTERS);
         }
       }
       sites.pings = 0;
@@ -256,7 +256,7 @@ final class LeaderPlacementTest {
 
     void write(int seconds) {
       for (int i = 0; i < seconds; i++) {
-        var unused = hosts.get(0).node.propose(Bytes.ofLong(i));
+        var _ = hosts.get(0).node.propose(Bytes.ofLong(i));
         world.sleep(SECOND);
       }
     }
@@ -269,7 +269,7 @@ final class LeaderPlacementTest {
         hosts.forEach(
             host -> host.disk.slowDown(MILLI, (random.nextInt(10) == 0 ? 200 : 20) * MILLI));
         for (int burst = random.nextInt(60) == 0 ? 50 : 0; burst > 0; burst--) {
-          var unused = any.node.propose(Bytes.wrap(new byte[2_000]));
+          var _ = any.node.propose(Bytes.wrap(new byte[2_000]));
         }
         write(1);
       }
@@ -324,7 +324,7 @@ final class LeaderPlacementTest {
     }
 
     void keepWriting(int bytes) {
-      var unused =
+      var _ =
           node.propose(Bytes.wrap(new byte[bytes]))
               .thenRun(() -> process.world().after(MILLI, () -> keepWriting(bytes)));
     }

@@ -61,7 +61,7 @@ final class StallTest {
 
     void propose(int steps) {
       process.spawn(() -> {
-        var unused = node().propose(Bytes.wrap(new byte[steps]));
+        var _ = node().propose(Bytes.wrap(new byte[steps]));
       });
     }
 
@@ -90,7 +90,7 @@ final class StallTest {
     public void restore(SnapshotMeta meta, DataInputStream snapshot) {}
 
     private void block(Duration duration) {
-      var unused = process.await(new CompletableFuture<>(), duration);
+      var _ = process.await(new CompletableFuture<>(), duration);
     }
   }
 
@@ -136,7 +136,7 @@ final class StallTest {
     world.sleep(World.SECOND);
     leader.process.spawn(() -> {
       for (int i = 0; i < 100_000; i++) {
-        var unused = leader.node().query(ReadMode.LOCAL, () -> true);
+        var _ = leader.node().query(ReadMode.LOCAL, () -> true);
       }
     });
     world.sleep(RaftConfig.DEFAULT.readTimeoutNanos() + World.SECOND);
@@ -160,7 +160,7 @@ final class StallTest {
   void leaderHandsOverIfASnapshotHangs() {
     Member leader = start();
     leader.process.spawn(() -> {
-      var unused = leader.node().takeSnapshot();
+      var _ = leader.node().takeSnapshot();
     });
     world.sleep(21 * World.SECOND);
     leader.propose(1); // Wakes the quiescent group.

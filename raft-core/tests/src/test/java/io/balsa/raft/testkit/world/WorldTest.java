@@ -122,7 +122,7 @@ final class WorldTest {
 
   @Test
   void endlessJoinFailsTheRunEvenIfItsErrorIsSwallowed() {
-    var unused = CompletableFuture.runAsync(() -> process.join(new CompletableFuture<>()), lane);
+    var _ = CompletableFuture.runAsync(() -> process.join(new CompletableFuture<>()), lane);
 
     assertThatThrownBy(() -> world.sleep(1_000 * SECOND)).hasMessageContaining("has blocked");
   }

@@ -95,7 +95,7 @@ final class UnreadableRecordsTest {
   private Path write() {
     Path log = temporary.resolve("log");
     try (RocksLogStore store = RocksLogStore.at(log)) {
-      var unused = store.open(GROUP);
+      var _ = store.open(GROUP);
       for (int i = 1; i <= 3; i++) {
         Entry entry = Entry.command(new EntryId(1, i), Bytes.utf8("entry " + i));
         store.persist(

@@ -78,7 +78,7 @@ final class RocksSessionsTest {
       }
       for (int left = 0; left < 2; left++) {
         try (var node = open(SessionStateMachine.of(keys, ResultCodec.LONG))) {
-          var unused = node.propose(SessionStateMachine.withoutSession(Bytes.ofLong(id)));
+          var _ = node.propose(SessionStateMachine.withoutSession(Bytes.ofLong(id)));
           runtime.join(node.propose(SessionStateMachine.closing(id)));
           assertThat(keys.all()).hasSize(left);
         }
@@ -98,7 +98,7 @@ final class RocksSessionsTest {
       try (var node = open(failed)) {
         RaftSession<Long> session = runtime.join(RaftSession.open(node));
         keys.failing = B;
-        var unused = List.of(session.propose(A), session.propose(B));
+        var _ = List.of(session.propose(A), session.propose(B));
         runtime.advance(Duration.ofSeconds(1));
         assertThat(node.stopped()).isCompletedExceptionally();
       }

@@ -187,7 +187,7 @@ public final class BackupCommand extends BenchCommand {
         Disaster.awaitArchived(cluster);
       }
       long start = System.nanoTime();
-      var unused = storage.run("verify", List.of());
+      var _ = storage.run("verify", List.of());
       double replay = (System.nanoTime() - start) / 1e9;
       return row.with("replaySeconds", replay).with("replaySpeed", duration().toSeconds() / replay);
     }

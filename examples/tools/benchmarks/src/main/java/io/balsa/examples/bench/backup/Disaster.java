@@ -89,12 +89,12 @@ final class Disaster {
       long killed;
       try (WriteLoad load =
           load(lost, put -> acknowledged.add(new Acknowledgement(put, System.nanoTime())))) {
-        var unused = load.awaitAcknowledged(System.nanoTime(), Startup.PATIENCE);
+        var _ = load.awaitAcknowledged(System.nanoTime(), Startup.PATIENCE);
         lost.runFor(warmUp);
         start = System.nanoTime();
         awaitArchived(lost);
         prelude.accept(lost);
-        unused = load.awaitAcknowledged(System.nanoTime(), Startup.PATIENCE);
+        var _ = load.awaitAcknowledged(System.nanoTime(), Startup.PATIENCE);
         killed = System.nanoTime();
         lost.kill(lost.members());
         load.stop();
@@ -135,7 +135,7 @@ final class Disaster {
         Trees.create(member.dir());
         List<String> options = new ArrayList<>(member.identityFlags());
         options.add("--bump-revision=0"); // keeps the history that HashKV covers
-        var unused = storage.run("restore", options);
+        var _ = storage.run("restore", options);
       }
       start(restored);
       double seconds = (System.nanoTime() - start) / 1e9;

@@ -119,7 +119,7 @@ final class Storage implements AutoCloseable {
       Trees.create(dir.resolve("data/bench"));
       String openssl =
           "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=bench -keyout private.key -out public.crt -addext subjectAltName=IP:";
-      var unused =
+      var _ =
           Programs.run(
               new ProcessBuilder((openssl + FreePorts.HOST).split(" ", -1))
                   .directory(certs.toFile()),

@@ -150,7 +150,7 @@ final class ApiServer implements AutoCloseable {
   public void close() {
     disconnect();
     process.kill();
-    var unused = process.awaitExit(Startup.PATIENCE);
+    var _ = process.awaitExit(Startup.PATIENCE);
     exitHook.remove();
   }
 }

@@ -51,7 +51,7 @@ final class ConsistentReads {
 
   /** Makes unmeasured calls to an API server, so that the JIT compiles the benchmark's HTTP client. */
   static void warmUp(String system) {
-    var unused =
+    var _ =
         measure(
             system,
             Route.SINGLE,

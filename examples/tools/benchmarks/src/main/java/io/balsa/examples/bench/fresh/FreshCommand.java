@@ -224,7 +224,7 @@ public final class FreshCommand extends BenchCommand {
    */
   private void warmUpWith(Function<Subject, List<Row>> round) {
     for (String system : systems) {
-      var unused = onCluster(1, round).apply(system);
+      var _ = onCluster(1, round).apply(system);
     }
   }
 

@@ -63,7 +63,7 @@ public final class Lifecycle {
     try (Connections connections = subject.connect(subject.size())) {
       Lifecycle life = new Lifecycle(subject, connections, nodes);
       life.watch();
-      var unused = Usage.whenIdle(subject::usage, START_MAX);
+      var _ = Usage.whenIdle(subject::usage, START_MAX);
       life.runPhases(PODS_PER_NODE * nodes);
       life.awaitEvents();
       return life.rows;

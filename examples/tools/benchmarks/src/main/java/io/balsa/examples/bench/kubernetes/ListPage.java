@@ -38,7 +38,7 @@ record ListPage(long revision, int keys, ByteString lastKey, boolean more) {
   private static ListPage parseStreamed(InputStream response) throws IOException {
     CodedInputStream message = CodedInputStream.newInstance(response, BUFFER_BYTES);
     if (message.readTag() != 0) {
-      var unused = message.pushLimit(message.readRawVarint32());
+      var _ = message.pushLimit(message.readRawVarint32());
     }
     return parse(message);
   }
@@ -64,7 +64,7 @@ record ListPage(long revision, int keys, ByteString lastKey, boolean more) {
         }
         case RangeResponse.MORE_FIELD_NUMBER -> more = message.readBool();
         default -> {
-          var unused = message.skipField(tag);
+          var _ = message.skipField(tag);
         }
       }
     }

@@ -59,7 +59,7 @@ public final class ServiceLoad {
       connection.thread().execute(load::begin);
       Duration first = measured.compareTo(FIRST_WINDOW) < 0 ? measured : FIRST_WINDOW;
       Row early = load.window(first).with("case", "first " + first.toSeconds() + " s");
-      var unused = load.window(warmUp.minus(first));
+      var _ = load.window(warmUp.minus(first));
       return List.of(
           early, load.window(measured).with("case", "after " + warmUp.toSeconds() + " s"));
     }
@@ -118,7 +118,7 @@ public final class ServiceLoad {
       call(worker, number, System.nanoTime());
     } else {
       long due = start + (number * WORKERS + worker) * 1_000_000_000 / rate;
-      var unused =
+      var _ =
           connection
               .thread()
               .schedule(

@@ -81,7 +81,7 @@ public final class AccountingCommand implements Runnable {
       call.onResponse(client, Empty.getDefaultInstance(), 30);
       call.onClose(client, false);
       if (i % callsPerInterval == 0) {
-        var unused = meter.report();
+        var _ = meter.report();
         meter.nextInterval();
       }
     }

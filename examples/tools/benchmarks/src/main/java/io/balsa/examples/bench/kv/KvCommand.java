@@ -103,7 +103,7 @@ public final class KvCommand extends BenchCommand {
     for (Workload workload : workloads) {
       String name = workload.name();
       if (warm.add(name) && !warmUp.measured().isZero()) {
-        var unused =
+        var _ =
             report.alternate(
                 "warming up " + name, 1, subjects, each -> run(each, busiest(name), warmUp));
       }

@@ -24,7 +24,7 @@ public final class PeakLoad {
               workload("put", 1),
               workload("watch", WATCHERS))) {
         if (!warmUp.isZero()) {
-          var unused = workload.run(subject, connections, new Span(Duration.ZERO, warmUp));
+          var _ = workload.run(subject, connections, new Span(Duration.ZERO, warmUp));
         }
         Row row = workload.run(subject, connections, new Span(measured.dividedBy(4), measured));
         String unit = workload.name().equals("watch") ? " watchers" : " in flight";

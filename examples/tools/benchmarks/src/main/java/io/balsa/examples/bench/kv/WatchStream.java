@@ -83,7 +83,7 @@ public final class WatchStream {
         return new Response(Kind.CANCELED, 0);
       }
       events += field == WatchResponse.EVENTS_FIELD_NUMBER ? 1 : 0;
-      var unused = message.skipField(tag);
+      var _ = message.skipField(tag);
     }
     return new Response(Kind.EVENTS, events);
   }

@@ -162,7 +162,7 @@ public final class RaftCommand extends BenchCommand {
           new Trial(contenders.stream().filter(each -> each.host() == host).toList(), dist(), root);
       atEnd(trial::close);
       trials.put(host, trial);
-      var unused = trial.receive();
+      var _ = trial.receive();
     }
   }
 
@@ -183,7 +183,7 @@ public final class RaftCommand extends BenchCommand {
   /** Warms up each system for the given time, which is divided equally among the loads. */
   private void warmUp(Report report, List<Contender> contenders, List<Load> loads, Duration time) {
     Duration share = time.dividedBy((long) WARM_UP_PASSES * loads.size());
-    var unused =
+    var _ =
         report.alternateRounds(
             "warming up",
             WARM_UP_PASSES,

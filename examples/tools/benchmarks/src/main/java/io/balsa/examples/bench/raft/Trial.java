@@ -87,12 +87,12 @@ final class Trial implements AutoCloseable {
 
   /** Waits briefly for deferred work, such as compilations, which would slow down the next system. */
   void awaitIdle() {
-    var unused = Usage.whenIdle(() -> Usage.of(List.of(process.pid())), IDLE_PATIENCE);
+    var _ = Usage.whenIdle(() -> Usage.of(List.of(process.pid())), IDLE_PATIENCE);
   }
 
   @Override
   public void close() {
-    var unused = Await.result(process.destroyForcibly()::waitFor);
+    var _ = Await.result(process.destroyForcibly()::waitFor);
     lastResort.remove();
   }
 

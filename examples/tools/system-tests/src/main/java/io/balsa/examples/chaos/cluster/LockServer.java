@@ -139,7 +139,7 @@ public final class LockServer {
               node.onFailure(failure -> System.exit(1));
             })
             .start();
-    var unused = server.stopped().exceptionallyAsync(LockServer::exit);
+    var _ = server.stopped().exceptionallyAsync(LockServer::exit);
     Runtime.getRuntime().addShutdownHook(new Thread(server::close));
 
     URI url = URI.create(clientUrl);

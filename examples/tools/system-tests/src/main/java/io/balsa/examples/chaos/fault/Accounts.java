@@ -99,7 +99,7 @@ public final class Accounts {
     try {
       return logIn(member, ROOT); // Succeeds if an earlier attempt has taken effect.
     } catch (StatusRuntimeException e) {
-      var unused = member.auth(TIMEOUT).authEnable(AuthEnableRequest.getDefaultInstance());
+      var _ = member.auth(TIMEOUT).authEnable(AuthEnableRequest.getDefaultInstance());
       return logIn(member, ROOT);
     }
   }
@@ -138,7 +138,7 @@ public final class Accounts {
   }
 
   private static void change(FaultContext world, String what, Function<AuthBlockingStub, ?> call) {
-    var unused =
+    var _ =
         world
             .retries()
             .call(

@@ -128,7 +128,7 @@ public sealed class FaultContext permits LibraryContext {
   private static void writeToLog(MemberCalls member, byte[] value) {
     RequestOp.Builder put = Ops.put("never", "").toBuilder();
     put.getRequestPutBuilder().setValue(ByteString.copyFrom(value));
-    var unused =
+    var _ =
         KvRequest.txn(List.of(Ops.modIs("never", 1)), List.of(put.build()), List.of())
             .send(member.kv());
   }
@@ -242,7 +242,7 @@ public sealed class FaultContext permits LibraryContext {
   }
 
   void pause(Duration time) {
-    var unused = Await.holds(time, cluster::isClosed);
+    var _ = Await.holds(time, cluster::isClosed);
   }
 
   /** Records that the member's files are about to be corrupted. */
@@ -373,7 +373,7 @@ public sealed class FaultContext permits LibraryContext {
     for (ClusterMember member : List.copyOf(corrupted.keySet())) {
       if (members().contains(member) && !readsAllRows(member)) {
         log.accept(member.name() + " can't read all rows of its corrupted files");
-        var unused = Await.holds(CORRUPTED_DEADLINE, () -> !member.isRunning());
+        var _ = Await.holds(CORRUPTED_DEADLINE, () -> !member.isRunning());
         restore();
       }
     }
@@ -382,8 +382,7 @@ public sealed class FaultContext permits LibraryContext {
   private boolean readsAllRows(ClusterMember member) {
     try {
       calls(member).reconnect();
-      var unused =
-          calls(member).maintenance(CORRUPTED_DEADLINE).hash(HashRequest.getDefaultInstance());
+      var _ = calls(member).maintenance(CORRUPTED_DEADLINE).hash(HashRequest.getDefaultInstance());
       return true;
     } catch (StatusRuntimeException e) {
       return false;
@@ -456,7 +455,7 @@ public sealed class FaultContext permits LibraryContext {
 
   /** Waits until the member is healthy. Returns false if it exits or misses the deadline. */
   boolean awaitRecovery(ClusterMember member, Duration deadline) {
-    var unused =
+    var _ =
         Await.holds(
             deadline, () -> !member.isRunning() || member.isHealthy() || cluster.isClosed());
     return member.isHealthy();

@@ -42,7 +42,7 @@ final class Membership {
         found -> found.isEmpty(),
         (stub, found) ->
             found.ifPresent(entry -> {
-              var unused =
+              var _ =
                   stub.memberRemove(MemberRemoveRequest.newBuilder().setID(entry.getID()).build());
             }));
   }
@@ -56,7 +56,7 @@ final class Membership {
         member,
         Optional::isPresent,
         (stub, found) -> {
-          var unused = stub.memberAdd(request);
+          var _ = stub.memberAdd(request);
         });
   }
 
@@ -68,7 +68,7 @@ final class Membership {
         found -> found.filter(entry -> !entry.getIsLearner()).isPresent(),
         (stub, found) ->
             found.ifPresent(entry -> {
-              var unused =
+              var _ =
                   stub.memberPromote(
                       MemberPromoteRequest.newBuilder().setID(entry.getID()).build());
             }));

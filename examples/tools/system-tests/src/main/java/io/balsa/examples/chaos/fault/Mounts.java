@@ -73,7 +73,7 @@ public final class Mounts implements AutoCloseable {
     long bytes = dir.toFile().getUsableSpace() - freeBytes;
     // Ignore the exit code. If the member uses some of the space first, fallocate fails, but keeps
     // the space that it has allocated.
-    var unused =
+    var _ =
         ExternalTools.succeeds(
             List.of("fallocate", "-l", Long.toString(bytes), ballast.toString()));
     if (ballast.toFile().length() < bytes / 2) {
@@ -94,12 +94,12 @@ public final class Mounts implements AutoCloseable {
 
   private synchronized void thaw(Path dir) {
     if (isMounted(dir) && Programs.onPath("fsfreeze").isPresent()) {
-      var unused = ExternalTools.succeeds(List.of("fsfreeze", "--unfreeze", dir.toString()));
+      var _ = ExternalTools.succeeds(List.of("fsfreeze", "--unfreeze", dir.toString()));
     }
   }
 
   private static void run(String program, String... arguments) {
-    var unused = Programs.run(Programs.requireOnPath(program), List.of(arguments));
+    var _ = Programs.run(Programs.requireOnPath(program), List.of(arguments));
   }
 
   /** Returns the members whose data is on a separate file system. */
@@ -126,7 +126,7 @@ public final class Mounts implements AutoCloseable {
     for (Path dir : mounted) {
       thaw(dir); // Otherwise, even a killed member couldn't exit.
       // A lazy unmount succeeds even while a member is still exiting.
-      var unused = ExternalTools.succeeds(List.of("umount", "-l", dir.toString()));
+      var _ = ExternalTools.succeeds(List.of("umount", "-l", dir.toString()));
     }
     mounted.clear();
   }

@@ -50,7 +50,7 @@ final class OperatorFaults {
     try {
       long id = world.status(target).map(status -> status.getHeader().getMemberId()).orElse(0L);
       MoveLeaderRequest request = MoveLeaderRequest.newBuilder().setTargetID(id).build();
-      var unused = world.calls(leader).maintenance().moveLeader(request);
+      var _ = world.calls(leader).maintenance().moveLeader(request);
       return true;
     } catch (StatusRuntimeException e) {
       return false; // Leadership has changed, or the transfer timed out.
@@ -66,14 +66,14 @@ final class OperatorFaults {
               .setRevision(revision)
               .setPhysical(random.nextBoolean())
               .build();
-      var unused = world.calls(FaultContext.any(random, world.members())).kv().compact(request);
+      var _ = world.calls(FaultContext.any(random, world.members())).kv().compact(request);
     } catch (StatusRuntimeException e) {
       compacted = "compaction failed: " + e.getStatus().getDescription();
     }
     int defragmented = 0;
     for (ClusterMember member : world.members()) {
       try {
-        var unused =
+        var _ =
             world
                 .calls(member)
                 .maintenance(DEFRAGMENT_TIMEOUT)
@@ -92,7 +92,7 @@ final class OperatorFaults {
     String at = "at " + member.name();
     world.alarmRaised();
     try {
-      var unused = setAlarm(world, member, AlarmAction.ACTIVATE, id);
+      var _ = setAlarm(world, member, AlarmAction.ACTIVATE, id);
     } catch (StatusRuntimeException e) {
       at = at + ", outcome unknown: " + e.getStatus().getCode();
     }
@@ -107,7 +107,7 @@ final class OperatorFaults {
     for (ClusterMember member : world.members()) {
       try {
         for (AlarmMember alarm : setAlarm(world, member, AlarmAction.GET, 0).getAlarmsList()) {
-          var unused = setAlarm(world, member, AlarmAction.DEACTIVATE, alarm.getMemberID());
+          var _ = setAlarm(world, member, AlarmAction.DEACTIVATE, alarm.getMemberID());
         }
         return true;
       } catch (StatusRuntimeException e) {

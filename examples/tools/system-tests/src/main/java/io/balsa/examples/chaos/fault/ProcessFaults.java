@@ -56,7 +56,7 @@ final class ProcessFaults {
   }
 
   private static Injection power(FaultContext world, SplittableRandom random) {
-    var unused = killAll(world, random);
+    var _ = killAll(world, random);
     List<ClusterMember> order = FaultContext.shuffled(random, world.members());
     return new Injection(
         "power failure, then starting " + order.stream().map(ClusterMember::name).toList(),
@@ -96,7 +96,7 @@ final class ProcessFaults {
     byte[] value = new byte[BACKLOG_WRITE_BYTES];
     random.nextBytes(value);
     AtomicInteger written = new AtomicInteger();
-    var unused =
+    var _ =
         Await.holds(
             BACKLOG_DEADLINE,
             () ->
@@ -174,7 +174,7 @@ final class ProcessFaults {
       world.supervisor().stop(member);
       world.supervisor().launch(member);
       // Ignore the result, because a failpoint or a cut link can prevent the recovery.
-      var unused = world.awaitRecovery(member, RECOVERY_DEADLINE);
+      var _ = world.awaitRecovery(member, RECOVERY_DEADLINE);
     }
     return new Injection("all, one after the other");
   }

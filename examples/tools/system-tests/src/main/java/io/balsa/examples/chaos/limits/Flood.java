@@ -112,7 +112,7 @@ final class Flood implements AutoCloseable {
 
   /** Keeps the calls open for some time, unless the member ends them all. */
   void hold(Duration time) {
-    var unused = Await.holds(time, () -> open.get() == 0);
+    var _ = Await.holds(time, () -> open.get() == 0);
   }
 
   boolean hasEnded() {

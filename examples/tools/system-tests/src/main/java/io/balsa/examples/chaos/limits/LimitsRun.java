@@ -199,7 +199,7 @@ public final class LimitsRun {
     draws.add(draw);
     testbed.setSick(fault.effect() == Shortage.Effect.NONE ? null : victim);
     Future<?> load = testbed.start("load", () -> runLoad(round, availability, testbed.healthy()));
-    var unused =
+    var _ =
         Await.holds(
             Duration.ofMillis(draw.size("delay-millis", FAULT_DELAY_MILLIS_MAX)), load::isDone);
     Testbed.requireRunning(victim.member());

@@ -86,7 +86,7 @@ final class Testbed implements AutoCloseable {
 
   /** Runs the steps on another thread, and returns when they are complete or at the first violation, with its context. */
   Optional<String> firstViolation(Runnable steps, Supplier<String> context) {
-    var unused =
+    var _ =
         start(
             "steps",
             () -> {

@@ -188,7 +188,7 @@ public final class KubernetesWorkload implements Workload {
     MemberCalls member = client.member();
     WatchSession session = new WatchSession(member.member().name(), range(prefix), startRevision);
     Duration time = Duration.ofMillis(client.random().nextInt(WATCH_MILLIS_MAX));
-    var unused =
+    var _ =
         client.record(
             "watch",
             Map.of("prefix", prefix, "start", startRevision),
@@ -208,7 +208,7 @@ public final class KubernetesWorkload implements Workload {
   private static Watched watched(
       MemberCalls member, WatchSession session, Duration time, LongSupplier clock) {
     try (WatchCall call = WatchCall.open(member, session, clock)) {
-      var unused = call.awaitEnd(time);
+      var _ = call.awaitEnd(time);
     }
     return new Watched(session);
   }

@@ -62,7 +62,7 @@ final class CallOrder {
     long before = acknowledged;
     CompletableFuture<Long> position = command.apply(label);
     calls.put(label, new Sent(caller, before, position));
-    var unused = position.thenAccept(this::acknowledge);
+    var _ = position.thenAccept(this::acknowledge);
     return position;
   }
 

@@ -102,8 +102,7 @@ final class Proposers {
     }
     long start = System.nanoTime();
     int key = ThreadLocalRandom.current().nextInt(Trio.KEYS);
-    var unused =
-        client.put(key, value).whenComplete((result, failure) -> done(client, start, failure));
+    var _ = client.put(key, value).whenComplete((result, failure) -> done(client, start, failure));
   }
 
   private void done(Trio.Client client, long start, @Nullable Throwable failure) {
