@@ -23,7 +23,7 @@ final class RequestSummary {
       case PutRequest put -> keys(put.getKey(), ByteString.EMPTY);
       case DeleteRangeRequest delete -> keys(delete.getKey(), delete.getRangeEnd());
       case TxnRequest txn -> txn(txn);
-      default -> "";
+      case null, default -> "";
     };
   }
 
