@@ -29,6 +29,7 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.spi.LogStore;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -314,9 +315,13 @@ final class EtcdConversionTest {
           if (left.getAndAdd(method.getName().equals("rename") ? -1 : 0) <= 0) {
             throw new IOException("No space left");
           }
-          return method.isDefault()
-              ? InvocationHandler.invokeDefault(proxy, method, arguments)
-              : method.invoke(Disk.ofSystem(), arguments);
+          try {
+            return method.isDefault()
+                ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                : method.invoke(Disk.ofSystem(), arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
         });
   }
 
