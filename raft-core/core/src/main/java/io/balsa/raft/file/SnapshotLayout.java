@@ -4,6 +4,7 @@ import io.balsa.raft.file.format.MetaLayout;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.UnsupportedFormatException;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -102,10 +103,10 @@ final class SnapshotLayout {
     if (stored != (int) crc.getValue()) {
       throw damaged("has a damaged header: checksum mismatch");
     }
-    if (version != VERSION) {
-      throw new IOException(
-          "has format %d, written by %s version of Balsa; this version reads only format %d"
-              .formatted(version, version < VERSION ? "an older" : "a newer", VERSION));
+    try {
+      UnsupportedFormatException.check("it", "format", version, VERSION);
+    } catch (UnsupportedFormatException e) {
+      throw new IOException("can't be read: " + e.getMessage(), e);
     }
     SnapshotMeta meta = decodeMeta(rest, metaBytes);
     return new Header(

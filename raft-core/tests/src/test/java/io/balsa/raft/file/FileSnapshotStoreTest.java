@@ -8,6 +8,7 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.model.UnsupportedFormatException;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.testkit.contract.SnapshotStoreContract;
 import java.io.ByteArrayOutputStream;
@@ -150,6 +151,7 @@ final class FileSnapshotStoreTest extends SnapshotStoreContract {
     assertThatThrownBy(() -> store.latest(GROUP))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("format 4, written by a newer")
+        .satisfies(failure -> assertThat(UnsupportedFormatException.findIn(failure)).isPresent())
         .satisfies(failure -> assertThat(DataCorruptionException.findIn(failure)).isEmpty());
   }
 

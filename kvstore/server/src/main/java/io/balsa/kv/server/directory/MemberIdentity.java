@@ -103,14 +103,13 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
   /** @throws IllegalArgumentException if the bytes aren't a valid identity */
   public static MemberIdentity decode(byte[] encoded) {
     String text = new String(encoded, StandardCharsets.UTF_8);
-    int checksumAt = text.lastIndexOf("crc32c=");
-    if (!text.startsWith(FORMAT_KEY + "=") || checksumAt < 0) {
+    if (!text.startsWith(FORMAT_KEY + "=") || !text.contains("crc32c=")) {
       throw new IllegalArgumentException("isn't a Balsa identity file");
     }
-    Map<String, String> values = values(text.lines().toList());
-    if (!checksum(text.substring(0, checksumAt)).equals(values.get("crc32c"))) {
+    if (!isIntact(text)) {
       throw new IllegalArgumentException("is damaged: checksum mismatch");
     }
+    Map<String, String> values = values(text.lines().toList());
     return new MemberIdentity(
         HexFormat.fromHexDigitsToLong(values.getOrDefault("cluster-id", "")),
         new MemberId(HexFormat.fromHexDigitsToLong(values.getOrDefault("member-id", ""))),
@@ -120,12 +119,22 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
 
   /** @throws UnsupportedFormatException if the file's content names a data format other than that of this build */
   static void requireSupportedFormat(Path file, byte[] encoded) {
-    String format =
-        values(new String(encoded, StandardCharsets.UTF_8).lines().toList()).get(FORMAT_KEY);
-    if (format != null && format.matches("[0-9]{1,9}")) {
+    String text = new String(encoded, StandardCharsets.UTF_8);
+    String format = values(text.lines().toList()).get(FORMAT_KEY);
+    // If the checksum matches with the present format, only the number is damaged.
+    if (format != null
+        && format.matches("[0-9]{1,9}")
+        && !isIntact(text.replace(FORMAT_KEY + "=" + format, FORMAT_KEY + "=" + FORMAT))) {
       UnsupportedFormatException.check(
           "the file " + file, "the data format", Integer.parseInt(format), FORMAT);
     }
+  }
+
+  private static boolean isIntact(String text) {
+    int checksumAt = text.lastIndexOf("crc32c=");
+    return checksumAt >= 0
+        && checksum(text.substring(0, checksumAt))
+            .equals(values(text.lines().toList()).get("crc32c"));
   }
 
   private static BootstrapInfo origin(Map<String, String> values) {

@@ -14,6 +14,7 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.UnsupportedFormatException;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -151,8 +153,29 @@ final class DataDirectoryTest {
     refused(SELF, "is damaged");
     Files.writeString(file, "");
     refused(SELF, "isn't a Balsa identity file");
-    Files.writeString(file, text.replace("balsa-data-format=6", "balsa-data-format=9"));
-    unsupported("has the data format 9");
+  }
+
+  @Test
+  void damagedFormatNumberIsNotTakenForAnotherVersion() throws IOException {
+    open(parent, SELF).close();
+    Path file = filesIn(parent).resolve("identity");
+    Files.writeString(file, Files.readString(file).replace("format=6", "format=7"));
+
+    refused(SELF, "is damaged");
+    // The tools that read a damaged member call only this check.
+    DataDirectory.requireSupportedFormat(Disk.ofSystem(), parent);
+  }
+
+  @Test
+  void identityOfANewerFormatIsRefused() throws IOException {
+    open(parent, SELF).close();
+    Path file = filesIn(parent).resolve("identity");
+    String body = Files.readString(file).replace("format=6", "format=7").split("crc32c=", 2)[0];
+    CRC32C crc = new CRC32C();
+    crc.update(body.getBytes(StandardCharsets.UTF_8));
+    Files.writeString(file, "%scrc32c=%08x\n".formatted(body, crc.getValue()));
+
+    unsupported("has the data format 7");
   }
 
   @Test
