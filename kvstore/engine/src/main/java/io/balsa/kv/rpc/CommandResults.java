@@ -10,13 +10,11 @@ public final class CommandResults {
 
   /** @throws io.balsa.kv.api.KvException if the command had no effect */
   public static <T> T of(KvResult result, Class<T> responseType) {
-    if (result instanceof KvResult.Ok ok) {
-      return responseType.cast(ok.response());
-    }
-    if (result instanceof KvResult.Failed failed) {
-      throw failed.error().exception();
-    }
-    throw responseDropped();
+    return switch (result) {
+      case KvResult.Ok ok -> responseType.cast(ok.response());
+      case KvResult.Failed failed -> throw failed.error().exception();
+      case KvResult.ResponseDropped _ -> throw responseDropped();
+    };
   }
 
   /** Returns the error for a command that took effect, but whose response doesn't fit into the memory. */

@@ -53,12 +53,13 @@ public final class SessionGateway<R> {
   }
 
   private boolean isForMembers(@Nullable SessionCommand command) {
-    if (command instanceof SessionCommand.Numbered numbered) {
-      return isReserved.test(numbered.command());
-    } else if (command instanceof SessionCommand.WithoutSession bare) {
-      return isReserved.test(bare.command());
-    }
-    return !(command instanceof SessionCommand.InSession);
+    return switch (command) {
+      case SessionCommand.Numbered numbered -> isReserved.test(numbered.command());
+      case SessionCommand.WithoutSession bare -> isReserved.test(bare.command());
+      case SessionCommand.Withdraw _, SessionCommand.KeepAlive _, SessionCommand.Close _ -> false;
+      case SessionCommand.Open _, SessionCommand.ReportSilence _ -> true;
+      case null -> true;
+    };
   }
 
   private CompletableFuture<Outcome<SessionResult<R>>> refuse(String reason) {

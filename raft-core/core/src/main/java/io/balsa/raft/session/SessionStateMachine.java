@@ -159,13 +159,17 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   }
 
   private static Optional<Bytes> userCommand(Bytes command) {
-    SessionCommand decoded = SessionCommand.decode(command).orElse(null);
-    if (decoded instanceof SessionCommand.Numbered numbered) {
-      return Optional.of(numbered.command());
-    }
-    return decoded instanceof SessionCommand.WithoutSession plain
-        ? Optional.of(plain.command())
-        : Optional.empty();
+    return switch (SessionCommand.decode(command).orElse(null)) {
+      case SessionCommand.Numbered numbered -> Optional.of(numbered.command());
+      case SessionCommand.WithoutSession plain -> Optional.of(plain.command());
+      case SessionCommand.Open _,
+          SessionCommand.Withdraw _,
+          SessionCommand.ReportSilence _,
+          SessionCommand.KeepAlive _,
+          SessionCommand.Close _ ->
+          Optional.empty();
+      case null -> Optional.empty();
+    };
   }
 
   @Override

@@ -381,17 +381,20 @@ public final class RaftAdmin {
   }
 
   private String recoverGroup(Recovery recovery, long id, String name, Set<String> recovered) {
-    Recovery.Step step = recovery.next(id, name);
-    if (step instanceof Recovery.Send send) {
-      String obstacle =
-          calls.send(
-              Objects.requireNonNull(recovery.view().endpoints().get(send.host())), send.request());
-      if (obstacle.isEmpty() && send.request().hasRecover()) {
-        log.warn("{} is now the only voter of {}", send.host(), name);
-        recovered.add(name);
+    return switch (recovery.next(id, name)) {
+      case Recovery.Done _ -> NO_OBSTACLE;
+      case Recovery.Wait wait -> wait.reason();
+      case Recovery.Send send -> {
+        String obstacle =
+            calls.send(
+                Objects.requireNonNull(recovery.view().endpoints().get(send.host())),
+                send.request());
+        if (obstacle.isEmpty() && send.request().hasRecover()) {
+          log.warn("{} is now the only voter of {}", send.host(), name);
+          recovered.add(name);
+        }
+        yield obstacle.isEmpty() ? name + " has no leader yet" : obstacle;
       }
-      return obstacle.isEmpty() ? name + " has no leader yet" : obstacle;
-    }
-    return step instanceof Recovery.Wait wait ? wait.reason() : NO_OBSTACLE;
+    };
   }
 }

@@ -29,7 +29,7 @@ public record Recovery(ClusterView view, Set<String> lost, Optional<String> dupl
   public sealed interface Step {}
 
   /** The group has a leader, and needs no further recovery. */
-  record Done() implements Step {}
+  public record Done() implements Step {}
 
   public record Wait(String reason) implements Step {}
 
