@@ -3,6 +3,7 @@ package io.balsa.kv.simulator.client;
 import com.google.protobuf.Message;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.rpc.CallStatus;
+import io.balsa.raft.retry.Backoff;
 import io.balsa.raft.testkit.world.World;
 import java.time.Duration;
 import java.util.Objects;
@@ -12,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** A unary call with its attempts. As in etcd's client, reads are repeated, and writes only if they were refused. */
 final class UnaryCall<R> implements Receiver<R> {
 
-  private static final long BACKOFF_NANOS_MIN = 5_000_000;
-  private static final long BACKOFF_NANOS_MAX = 200_000_000;
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(5), Duration.ofMillis(200));
   private static final int LOGINS_MAX = 2;
 
   private final Clients clients;
@@ -26,7 +26,7 @@ final class UnaryCall<R> implements Receiver<R> {
 
   private @Nullable SimCall attempt;
   private @Nullable R response;
-  private long backoffNanos = BACKOFF_NANOS_MIN;
+  private int retries;
   private int logins;
   private boolean isCancelled;
 
@@ -68,6 +68,7 @@ final class UnaryCall<R> implements Receiver<R> {
 
   @Override
   public void onClose(CallStatus status) {
+    long backoffNanos = BACKOFF.pause(retries).toNanos();
     boolean hasTime = world.now() + backoffNanos < deadlineNanos;
     if (hasTime
         && Statuses.needsLogin(status)
@@ -77,7 +78,7 @@ final class UnaryCall<R> implements Receiver<R> {
       client.logIn(this::attempt);
     } else if (hasTime && !client.isPinned() && isRepeatable(status)) {
       world.after(backoffNanos, this::attempt);
-      backoffNanos = Math.min(2 * backoffNanos, BACKOFF_NANOS_MAX);
+      retries++;
     } else {
       done.accept(new Reply<>(Objects.requireNonNull(attempt), status, response));
     }

@@ -8,6 +8,7 @@ import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message.ProposeRequest;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.retry.Backoff;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.testkit.world.SimConnection;
 import io.balsa.raft.testkit.world.SimProcess;
@@ -29,8 +30,7 @@ final class PeerLink {
   static final int SILENT_TICKS_MAX = 3;
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
-  private static final long BACKOFF_NANOS_MIN = 20 * World.MILLI;
-  private static final long BACKOFF_NANOS_MAX = World.SECOND;
+  private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(20), Duration.ofSeconds(1));
 
   /** A lost connection that was open for this long is reopened without a delay. */
   private static final long PROVEN_NANOS = World.SECOND;
@@ -67,7 +67,7 @@ final class PeerLink {
   /** Whether a lost connection awaits its first retry. If that is refused, the peer's process has ended. */
   private boolean isLossUnconfirmed;
 
-  private long backoffNanos = BACKOFF_NANOS_MIN;
+  private int retries;
   private boolean hasBeenOpen;
   private long readySinceNanos;
   private long downSinceNanos;
@@ -112,7 +112,7 @@ final class PeerLink {
     if (!moved.equals(endpoint)) {
       endpoint = moved;
       usesClaimed = false;
-      backoffNanos = BACKOFF_NANOS_MIN;
+      retries = 0;
       retryNow();
     }
   }
@@ -311,7 +311,7 @@ final class PeerLink {
   private void onLost() {
     isLossUnconfirmed |= state == State.READY && isRetained;
     if (state == State.READY && process.nanoTime() - readySinceNanos >= PROVEN_NANOS) {
-      backoffNanos = BACKOFF_NANOS_MIN;
+      retries = 0;
       reconnect();
     } else {
       backOff();
@@ -322,8 +322,8 @@ final class PeerLink {
     disconnect(State.BACKING_OFF);
     failures++;
     usesClaimed = !usesClaimed && claimedEndpoint != null;
+    long backoffNanos = BACKOFF.pause(retries++).toNanos();
     long delayNanos = process.random().nextLong(backoffNanos / 2, backoffNanos);
-    backoffNanos = Math.min(BACKOFF_NANOS_MAX, 2 * backoffNanos);
     process.io().schedule(Duration.ofNanos(delayNanos), unlessObsolete(this::reconnect));
   }
 
