@@ -130,7 +130,7 @@ add_runtime() {
   modules=
   ! is_foreign || modules=--module-path=$1/jmods
   "$jdk/bin/jlink" ${modules:+"$modules"} --output "$home/runtime" --no-header-files --no-man-pages \
-    --add-modules java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.jfr,jdk.management,jdk.unsupported
+    --add-modules java.logging,java.management,java.naming,java.xml,jdk.jfr,jdk.management,jdk.unsupported
   # Debian's modules contain 600 MB of debugging information.
   find "$home/runtime" -name '*.debuginfo' -delete
   cat >>"$home/licenses/THIRD-PARTY.txt" <<END

@@ -67,7 +67,7 @@ public final class TlsFailures {
           Map.entry("peer_did_not_return_a_certificate", NO_CERTIFICATE + USE_JDK));
 
   /**
-   * The name of an alert, with which newer JDKs start a message. They also add it to alerts that this host sends, so it doesn't tell
+   * The name of an alert, with which the JDK starts a message. It also adds it to alerts that this host sends, so it doesn't tell
    * which host has refused the other.
    */
   private static final Pattern ALERT_PREFIX = Pattern.compile("^\\(\\w+\\) ");
