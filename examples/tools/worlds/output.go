@@ -128,12 +128,12 @@ func printErrors(rounds []round) {
 	}
 }
 
-// printSummary prints the totals of the first rounds. Further rounds would skew them, because they run only where Balsa
-// looked worse.
 func failedSeeds(results []result) []string {
 	return append(seedsWith(lost, results), seedsWith(stuck, results)...)
 }
 
+// printSummary prints the totals of the first rounds. Further rounds would skew them, because they run only where Balsa
+// looked worse.
 func printSummary(results []result) {
 	var firsts []round
 	for _, r := range results {
