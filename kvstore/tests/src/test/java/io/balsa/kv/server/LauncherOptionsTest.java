@@ -96,11 +96,13 @@ final class LauncherOptionsTest {
     install(dir);
     Files.writeString(dir.resolve("runtime/release"), "JAVA_VERSION=\"21.0.9\"\n");
 
-    assertThat(jvmArguments(dir.resolve("bin/balsa")))
-        .singleElement()
-        .asString()
-        .startsWith("balsa: Java 25 or newer is required")
-        .endsWith("is version 21");
+    for (String script : List.of("bin/balsa", "bin/balsa-prepare")) {
+      assertThat(jvmArguments(dir.resolve(script)))
+          .singleElement()
+          .asString()
+          .startsWith("balsa: Java 25 or newer is required")
+          .endsWith("is version 21");
+    }
   }
 
   @Test
