@@ -208,6 +208,7 @@
             <artifactId>cyclonedx-maven-plugin</artifactId>
             <configuration>
               <skip>false</skip>
+              <skipNotDeployed>false</skipNotDeployed>
               <projectType>application</projectType>
             </configuration>
           </plugin>
