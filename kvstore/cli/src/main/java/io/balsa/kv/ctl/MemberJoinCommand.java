@@ -5,6 +5,7 @@ import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.StoreErrors;
 import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.ctl.client.Endpoint;
+import io.balsa.kv.ctl.client.Invocation;
 import io.balsa.kv.ctl.client.Pause;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.members.MemberUrls;
@@ -45,7 +46,7 @@ import picocli.CommandLine.Spec;
       """
       Run it before every start of a member, with the member's own settings. If the member has \
       data, or is already in the member list, nothing is changed. The defaults of the options are \
-      the server's environment variables, such as ETCD_NAME.\
+      the server's environment variables, such as ETCD_NAME, and the file in ETCD_CONFIG_FILE.\
       """
     })
 final class MemberJoinCommand implements Callable<Integer> {
@@ -54,21 +55,18 @@ final class MemberJoinCommand implements Callable<Integer> {
 
   @Option(
       names = "--name",
-      defaultValue = "${env:ETCD_NAME:-}",
       description = "Name of the member.")
   private String name = "";
 
   @Option(
       names = "--initial-advertise-peer-urls",
       paramLabel = "URL,...",
-      defaultValue = "${env:ETCD_INITIAL_ADVERTISE_PEER_URLS:-}",
       description = "URLs at which the other members reach this member.")
   private String peerUrls = "";
 
   @Option(
       names = "--data-dir",
       paramLabel = "DIR",
-      defaultValue = "${env:ETCD_DATA_DIR:-}",
       description = "Data directory of the member.")
   private String dataDir = "";
 
@@ -78,9 +76,9 @@ final class MemberJoinCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    requireSet("--name", name);
-    requireSet("--initial-advertise-peer-urls", peerUrls);
-    requireSet("--data-dir", dataDir);
+    name = orSetting(name, "name");
+    peerUrls = orSetting(peerUrls, "initial-advertise-peer-urls");
+    dataDir = orSetting(dataDir, "data-dir");
     if (DataDirectory.hasData(Path.of(dataDir))) {
       if (DataDirectory.isRemoved(Disk.ofSystem(), Path.of(dataDir))) {
         throw new CtlException(
@@ -186,13 +184,14 @@ final class MemberJoinCommand implements Callable<Integer> {
     return urls.stream().sorted().toList();
   }
 
-  private static void requireSet(String option, String value) {
-    if (value.isEmpty()) {
-      throw new CtlException(
-          option
-              + " is required, or the variable ETCD_"
-              + option.substring(2).toUpperCase(Locale.ROOT).replace('-', '_'));
-    }
+  private String orSetting(String option, String flag) {
+    return Optional.of(option)
+        .filter(value -> !value.isEmpty())
+        .or(() -> Invocation.of(command).memberSettings().given(flag))
+        .orElseThrow(() ->
+            new CtlException(
+                "--%s is required, or the variable ETCD_%s"
+                    .formatted(flag, flag.toUpperCase(Locale.ROOT).replace('-', '_'))));
   }
 
   /** Prints to stderr, because scripts read the variables from stdout. */

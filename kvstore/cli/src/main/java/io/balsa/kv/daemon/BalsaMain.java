@@ -24,7 +24,6 @@ import java.security.Security;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
@@ -112,7 +111,7 @@ public final class BalsaMain {
     ServerConfig config;
     Flags flags;
     try {
-      flags = Flags.parse(args, new TreeMap<>(System.getenv()));
+      flags = ProgramSettings.load(args, System.getenv());
       if (flags.isOn("version")) {
         System.out.print(version());
         return STOPPED;

@@ -241,6 +241,9 @@ final class ConfigFile {
         default -> text;
       };
     }
+    if (flag.isOwn() && (flag.isDuration() || text.startsWith("0"))) {
+      return text; // As on the command line, a missing unit and a leading zero are refused.
+    }
     if ((flag.isNumber() || flag.isDuration()) && text.matches(DECIMAL)) {
       text = new BigDecimal(text).stripTrailingZeros().toPlainString();
     }

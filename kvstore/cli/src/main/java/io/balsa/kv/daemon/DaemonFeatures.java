@@ -7,7 +7,6 @@ import io.balsa.kv.daemon.tracing.TracingSettings;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.server.config.CallTracer;
 import io.balsa.kv.server.config.ClusterDiscovery;
-import io.balsa.kv.server.config.Flag;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ProgramFeatures;
 import io.balsa.kv.server.config.StatefulSetApi;
@@ -16,15 +15,19 @@ import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.s3.S3ObjectStore;
 import java.net.URI;
 import java.nio.file.Path;
-import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Provides the configuration file, discovery, Kubernetes, tracing and S3 to the member. Stateless. */
 public final class DaemonFeatures implements ProgramFeatures {
   @Override
-  public Map<Flag, Flags.Setting> readConfigFile(Path file, Consumer<String> warnings) {
-    return ConfigFile.read(file, warnings);
+  public SortedMap<String, Flags.Setting> readConfigFile(
+      Path file, SortedMap<String, Flags.Setting> beside, boolean isEtcd, Consumer<String> warnings) {
+    SortedMap<String, Flags.Setting> inFile = new TreeMap<>();
+    ConfigFile.read(file, warnings).forEach((flag, setting) -> inFile.put(flag.name(), setting));
+    return BesideFile.merge(inFile, beside, isEtcd, warnings);
   }
 
   @Override

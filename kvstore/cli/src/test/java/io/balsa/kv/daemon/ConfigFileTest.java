@@ -27,25 +27,76 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ConfigFileTest {
   @TempDir private Path dir;
 
-  private Flags flags(String content, String... args) throws IOException {
+  private Flags flags(String content) throws IOException {
+    return flags(content, "balsa", "");
+  }
+
+  /** @param beside flags and assignments of variables, separated by spaces */
+  private Flags flags(String content, String program, String beside) throws IOException {
     Path file = Files.writeString(dir.resolve("etcd.yml"), content);
-    List<String> all = new ArrayList<>(List.of(args));
-    all.add("--config-file=" + file);
-    return Flags.parse(all, new TreeMap<>(Map.of("ETCD_MAX_TXN_OPS", "9")));
+    List<String> args = new ArrayList<>(List.of("--config-file=" + file));
+    TreeMap<String, String> environment = new TreeMap<>(Map.of("BALSA_PROGRAM", program));
+    for (String setting : beside.split(" ", -1)) {
+      if (setting.startsWith("--")) {
+        args.add(setting);
+      } else if (!setting.isEmpty()) {
+        environment.put(setting.split("=", 2)[0], setting.split("=", 2)[1]);
+      }
+    }
+    return Flags.parse(args, environment);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          etcd  | name: a | --balsa-backup-url=off | balsa-backup-url | off
+          etcd  | name: a | ETCD_BALSA_BACKUP_URL=off | balsa-backup-url | off
+          balsa | balsa-self-repair: no | --balsa-self-repair=0 | balsa-self-repair | false
+          etcd  | initial-cluster-state: new | ETCD_INITIAL_CLUSTER_STATE=existing | initial-cluster-state | existing
+          etcd  | initial-cluster: a=x | ETCD_INITIAL_CLUSTER_STATE=existing ETCD_INITIAL_CLUSTER=b=y | initial-cluster | b=y
+          etcd  | initial-cluster: a=x | ETCD_INITIAL_CLUSTER_STATE=new ETCD_INITIAL_CLUSTER=b=y | initial-cluster | a=x
+          balsa | name: a | ETCD_MAX_TXN_OPS=9 | max-txn-ops | 9
+          etcd  | name: a | ETCD_MAX_TXN_OPS=9 --proxy=on --client-cert-auth=false | max-txn-ops | 128
+          balsa | name: a | --client-cert-auth | client-cert-auth | true
+          etcd  | trusted-ca-file: ca | --client-cert-auth | trusted-ca-file | ca
+          balsa | data-dir: a | ETCD_NAME=host ETCD_DATA_DIR=b | name | default
+          balsa | data-dir: a | ETCD_NAME=host ETCD_DATA_DIR=b | data-dir | a
+          etcd  | data-dir: a | --data-dir=b | data-dir | a
+          etcd  | name: a | --data-dir=b | data-dir | b
+          """)
+  void settingBesideFileHasThisEffect(
+      String program, String content, String beside, String flag, String value) throws IOException {
+    assertThat(flags(content, program, beside).get(flag)).isEqualTo(value);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          etcd  | balsa-backup-url: off | ETCD_BALSA_BACKUP_URL=file:///a | ETCD_BALSA_BACKUP_URL contradicts balsa-backup-url in line 1
+          balsa | max-txn-ops: 8 | --max-txn-ops=9 | --max-txn-ops contradicts max-txn-ops in line 1
+          etcd  | name: a | ETCD_TRUSTED_CA_FILE=ca | ETCD_TRUSTED_CA_FILE can't stand beside
+          etcd  | name: a | --force-new-cluster | --force-new-cluster can't stand beside
+          balsa | data-dir: a | --name=b | --name can't stand beside
+          """)
+  void settingBesideFileIsRefused(String program, String content, String beside, String message) {
+    assertThatThrownBy(() -> flags(content, program, beside))
+        .isInstanceOf(UsageException.class)
+        .hasMessageContaining(message);
   }
 
   @Test
-  void fileContainsCompleteConfiguration() throws Exception {
-    Flags flags =
-        flags("name: m1\ninitial-cluster: m1=http://localhost:2380\n", "--max-learners=3");
-    ServerConfig config = ServerConfig.of(flags);
-    assertThat(config.name()).isEqualTo("m1");
-    assertThat(config.txnOpsMax()).isEqualTo(128);
-    assertThat(config.memberRules().learnersMax()).isEqualTo(1);
-    assertThat(flags.warnings())
-        .singleElement()
-        .asString()
-        .endsWith("the complete configuration: --max-learners, ETCD_MAX_TXN_OPS");
+  void memberNeverLeavesTheDefaultDirectoryThatHasItsData() throws IOException {
+    Files.createDirectories(dir.resolve("m.etcd/member"));
+    String content = "name: " + dir.resolve("m");
+    Flags ignoring = flags(content, "etcd", "ETCD_DATA_DIR=b");
+    assertThat(ignoring.given("data-dir")).isEmpty();
+    assertThat(ignoring.warnings()).singleElement().asString().endsWith(": ETCD_DATA_DIR");
+    assertThatThrownBy(() -> flags(content, "balsa", "ETCD_DATA_DIR=b"))
+        .hasMessageContaining("m.etcd has a member's data");
   }
 
   /** The keys and values of the sample file that etcd's documentation recommends. */
@@ -144,6 +195,8 @@ final class ConfigFileTest {
                 flags(
                     """
                     client-transport-security:
+                      cert-file: c
+                      key-file: k
                       trusted-ca-file: ca
                       allowed-cn: [ada, bob]
                       skip-client-san-verification: true
@@ -174,6 +227,7 @@ final class ConfigFileTest {
       value = {
         "max-txn-ops: x | --max-txn-ops must be a number, not 'x' (from max-txn-ops in line 2 of ",
         "max-txn-ops: 1.5 | must be a number, not '1.5'",
+        "balsa-leader-priority: 010 | without a leading zero",
         "name: [a | line 3 of FILE: invalid YAML",
         "name: {a: b} | line 2 of FILE: name must be a single value or a list",
         "client-transport-security: x | client-transport-security must contain lines of the form",
@@ -224,6 +278,13 @@ final class ConfigFileTest {
       })
   void ignoredKeyCausesWarning(String content) throws IOException {
     assertThat(flags(content).warnings()).last().asString().contains("in line 1 of", "is ignored");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"7", "604800", "6.048e+05", "6m", "500us", "7d"})
+  void retentionNeedsAClearUnit(String retention) {
+    String content = "balsa-backup-url: off\nbalsa-backup-retention: " + retention;
+    assertThatThrownBy(() -> ServerConfig.of(flags(content))).hasMessageContaining("168h for a week");
   }
 
   @Test

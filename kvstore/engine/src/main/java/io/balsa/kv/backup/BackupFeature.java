@@ -71,6 +71,7 @@ public final class BackupFeature implements Feature {
 
   @Override
   public void start() {
+    noteLocation();
     config
         .archive()
         .ifPresent(archive ->
@@ -134,7 +135,16 @@ public final class BackupFeature implements Feature {
     }
   }
 
+  /** Also counts the row of an earlier history, so that a restored cluster doesn't take a vanished archive for a new one. */
+  private void noteLocation() {
+    TimelineRow row = member.state().timeline();
+    if (row.getIsArchived() && row.getUrl().equals(config.url())) {
+      config.onArchived().run();
+    }
+  }
+
   private void tick() {
+    noteLocation();
     if (proposal.isDone()
         && member.node().status().isLeader()
         && !isStandby()

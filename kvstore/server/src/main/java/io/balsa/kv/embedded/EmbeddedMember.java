@@ -10,7 +10,6 @@ import io.balsa.kv.server.config.ServerConfig;
 import java.net.URI;
 import java.net.URL;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -71,11 +70,10 @@ public final class EmbeddedMember implements AutoCloseable {
 
   static EmbeddedMember start(List<String> args, MemberEnvironment environment) {
     refuseShadedBesidePlain();
-    // Limit the member's memory by default, because the heap belongs to the application. The
-    // caller's own --balsa-memory comes later, and overrides this one.
-    List<String> all = new ArrayList<>(List.of("--balsa-memory=" + MEMORY_BYTES_DEFAULT));
-    all.addAll(args);
-    Flags flags = Flags.parse(all, new TreeMap<>());
+    // Limit the member's memory by default, because the heap belongs to the application.
+    Flags flags =
+        Flags.parse(args, new TreeMap<>())
+            .withDefault("balsa-memory", Long.toString(MEMORY_BYTES_DEFAULT));
     if (!LOG_FLAGS.stream().allMatch(flags::isDefault)) {
       throw new UsageException(
           "an embedded member logs through SLF4J: remove the flags for the log, and configure the"

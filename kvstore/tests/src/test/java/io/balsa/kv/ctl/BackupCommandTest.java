@@ -409,12 +409,14 @@ final class BackupCommandTest {
   }
 
   @Test
-  void variablesNameArchiveKeyAndTemporaryDirectory() {
+  void variablesNameArchiveKeyAndTemporaryDirectory() throws IOException {
     String url = "ETCD_BALSA_BACKUP_URL";
     String key = "ETCD_BALSA_BACKUP_KEY_FILE";
     String own = archive().toUri().toString();
     String missing = dir.resolve("missing").toString();
     assertThat(dryRun(Map.of(url, own)).out()).contains("revision 6");
+    Path file = Files.writeString(dir.resolve("etcd.yml"), "balsa-backup-url: " + own);
+    assertThat(dryRun(Map.of("ETCD_CONFIG_FILE", file.toString())).out()).contains("revision 6");
     assertThat(dryRun(Map.of(url, "off")).err()).contains("--from");
     assertThat(dryRun(Map.of(url, own, "TMPDIR", missing)).err()).contains(missing, "set TMPDIR");
     assertThat(dryRun(Map.of(url, own, key, missing)).err()).contains(missing);

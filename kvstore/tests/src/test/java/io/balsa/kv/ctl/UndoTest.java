@@ -225,6 +225,12 @@ final class UndoTest {
     cluster.await(() -> ctl(undo + from, InputStream.nullInputStream()).exitCode() == 0);
     assertThat(contents()).isEqualTo("/a=old");
 
+    ctl(0, "compaction " + put("bad", "/a"));
+    List<String> arguments = List.of((undo + " --endpoints=" + cluster.clientUrls()).split(" ", -1));
+    Map<String, String> member = Map.of("ETCD_BALSA_BACKUP_URL", archive.toUri().toString());
+    assertThat(Ctl.run(InputStream.nullInputStream(), member, arguments).exitCode()).isZero();
+    assertThat(contents()).isEqualTo("/a=old");
+
     cluster.close();
     start(); // Another cluster with the same flags.
     assertThat(ctl(1, undo + from).err()).contains("history of this cluster");

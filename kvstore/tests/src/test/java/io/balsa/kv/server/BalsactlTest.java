@@ -106,16 +106,16 @@ final class BalsactlTest {
 
   @Test
   void quotaIsSetAndRemoved() {
-    assertThat(ctl("quota set /small/ 10").exitCode()).isZero();
+    assertThat(ctl("quota set /small/ 10B").exitCode()).isZero();
     assertThat(ctl("put /small/a large").err()).contains("quota of key prefix exceeded");
     assertThat(ctl("quota list").out()).containsPattern("/small/ +0 bytes +10 bytes");
     assertThat(ctl("quota remove /small/").exitCode()).isZero();
     assertThat(ctl("put /small/a large").exitCode()).isZero();
-    assertThat(ctl("quota set /small/ 10").err()).contains("already uses 13 bytes");
-    assertThat(ctl("quota set /small/ 13").err()).isEmpty();
+    assertThat(ctl("quota set /small/ 10B").err()).contains("already uses 13 bytes");
+    assertThat(ctl("quota set /small/ 13B").err()).isEmpty();
     assertThat(ctl("quota remove /small/").exitCode()).isZero();
     assertThat(ctl("quota set /small/ 1GB").err()).contains("KiB, MiB or GiB");
-    assertThat(ctl("quota set /small/* 1").err()).contains("no wildcards");
+    assertThat(ctl("quota set /small/* 1B").err()).contains("no wildcards");
   }
 
   @Test

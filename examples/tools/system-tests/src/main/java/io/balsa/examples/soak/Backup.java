@@ -44,7 +44,7 @@ final class Backup {
     return List.of(
         "--balsa-backup-url=" + archive.toUri(),
         "--balsa-backup-key-file=" + keyFile,
-        "--balsa-backup-retention=2m");
+        "--balsa-backup-retention=120s");
   }
 
   long archiveBytes() {

@@ -3,8 +3,8 @@ package io.balsa.kv.ctl.backup;
 import io.balsa.kv.backup.ArchiveReplay;
 import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.backup.Moment;
-import io.balsa.kv.ctl.client.EnvironmentDefaults;
 import io.balsa.kv.ctl.client.Invocation;
+import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.server.config.ArchiveLocation;
 import io.balsa.kv.server.config.JvmHeap;
 import io.balsa.kv.state.KvStateMachine;
@@ -30,10 +30,9 @@ public final class ArchiveOptions {
 
   @Option(
       names = "--from",
-      required = true,
       paramLabel = "URL",
-      description = "The archive, as in the members' --balsa-backup-url.")
-  private String url = "";
+      description = "The archive, as in the members' --balsa-backup-url (default: that setting).")
+  private Optional<String> url = Optional.empty();
 
   @Option(
       names = "--key-file",
@@ -56,13 +55,24 @@ public final class ArchiveOptions {
   private @Nullable Archive archive;
   private long reportedNanos = System.nanoTime();
 
+  /** Returns whether {@code --from} is set. Otherwise, the archive is that of the member's settings. */
+  public boolean isNamed() {
+    return url.isPresent();
+  }
+
   public Archive open(CommandSpec command) {
     if (archive == null) {
+      Invocation invocation = Invocation.of(command);
+      String location =
+          url.or(invocation::memberArchive)
+              .orElseThrow(() ->
+                  new CtlException(
+                      CtlException.INVALID_ARGUMENTS,
+                      "--from is required, or the member's ETCD_BALSA_BACKUP_URL or ETCD_CONFIG_FILE"));
       ThreadRuntime downloads = new ThreadRuntime();
-      Invocation.of(command).atEnd(downloads::close);
-      var defaults = new EnvironmentDefaults(Invocation.of(command).environment());
+      invocation.atEnd(downloads::close);
       archive =
-          ArchiveLocation.open(url, keyFile.or(() -> defaults.keyFileOf(url)))
+          ArchiveLocation.open(location, keyFile.or(() -> invocation.keyFileOf(location)))
               .withReadAhead(downloads);
     }
     return archive;

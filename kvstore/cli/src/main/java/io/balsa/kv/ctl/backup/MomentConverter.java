@@ -13,7 +13,7 @@ public final class MomentConverter implements ITypeConverter<Moment> {
   @Override
   public Moment convert(String text) {
     try {
-      if (text.matches("[0-9]+")) {
+      if (text.matches("0|[1-9][0-9]*")) {
         return Moment.revision(Long.parseLong(text));
       }
       Instant time =

@@ -1,5 +1,9 @@
 package io.balsa.kv.ctl.client;
 
+import io.balsa.kv.backup.BackupConfig;
+import io.balsa.kv.daemon.ProgramSettings;
+import io.balsa.kv.model.UsageException;
+import io.balsa.kv.server.config.Flags;
 import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.io.InputStream;
@@ -7,8 +11,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** One run of {@code balsactl}: its standard input, its environment variables and its open connections. Thread-safe. */
@@ -16,6 +23,7 @@ public final class Invocation implements AutoCloseable {
   private final InputStream in;
   private final Map<String, String> environment;
   private final Deque<Runnable> atEnd = new ConcurrentLinkedDeque<>();
+  private @Nullable Flags memberSettings;
 
   /** The root command, through which the other commands find their invocation. */
   public interface Source {
@@ -41,6 +49,33 @@ public final class Invocation implements AutoCloseable {
 
   public Map<String, String> environment() {
     return environment;
+  }
+
+  /**
+   * Returns the settings that a member would have in this environment: those of its variables, and of the file that {@code
+   * ETCD_CONFIG_FILE} names. etcdutl reads no variables.
+   *
+   * @throws UsageException if a member would refuse them
+   */
+  public synchronized Flags memberSettings() {
+    if (memberSettings == null) {
+      boolean isEtcdutl = Program.of(environment) == Program.ETCDUTL;
+      memberSettings = ProgramSettings.load(List.of(), isEtcdutl ? Map.of() : environment);
+    }
+    return memberSettings;
+  }
+
+  /** Returns the URL of the archive in the {@linkplain #memberSettings member's settings}. */
+  public Optional<String> memberArchive() {
+    return memberSettings().given("balsa-backup-url").filter(url -> !url.equals(BackupConfig.OFF));
+  }
+
+  /** Returns the key file in the {@linkplain #memberSettings member's settings}, if these name the same archive. */
+  public Optional<Path> keyFileOf(String archiveUrl) {
+    return memberArchive()
+        .filter(archiveUrl::equals)
+        .flatMap(own -> memberSettings().given("balsa-backup-key-file"))
+        .map(Path::of);
   }
 
   /** Registers a task that runs when the command has ended, before those registered earlier. */

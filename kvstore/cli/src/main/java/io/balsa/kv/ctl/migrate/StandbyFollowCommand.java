@@ -70,6 +70,10 @@ final class StandbyFollowCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (source.archive != null && !source.archive.isNamed()) {
+      // The member's settings on this host name the standby's own archive.
+      throw new CtlException(CtlException.INVALID_ARGUMENTS, "--from is required");
+    }
     endpoint.waitAtLimits(command.commandLine().getErr());
     checkIsStandby();
     try {

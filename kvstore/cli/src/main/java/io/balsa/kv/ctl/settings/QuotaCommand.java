@@ -66,7 +66,7 @@ public final class QuotaCommand {
   int set(
       @Mixin Client client,
       @Parameters(paramLabel = "PREFIX", description = PREFIX) String prefix,
-      @Parameters(paramLabel = "SIZE", description = "Bytes, or a size such as 500MiB.")
+      @Parameters(paramLabel = "SIZE", description = "A size such as 500MiB, 2GiB or 4000B.")
           String size)
       throws InterruptedException {
     SetLimitRequest request =

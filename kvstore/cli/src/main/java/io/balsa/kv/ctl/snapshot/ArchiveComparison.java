@@ -2,7 +2,7 @@ package io.balsa.kv.ctl.snapshot;
 
 import io.balsa.kv.backup.BackupConfig;
 import io.balsa.kv.backup.NewHistory;
-import io.balsa.kv.ctl.client.EnvironmentDefaults;
+import io.balsa.kv.ctl.client.Invocation;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.server.config.ArchiveLocation;
@@ -34,7 +34,7 @@ final class ArchiveComparison {
   }
 
   /** Throws a {@link CtlException} if the archive has changes after the directory's last entry, or can't be read. Blocks. */
-  void requireNoLoss(TimelineRow timeline, EntryId last, EnvironmentDefaults defaults) {
+  void requireNoLoss(TimelineRow timeline, EntryId last, Invocation invocation) {
     boolean wasArchiving = TimelineTable.isOpen(timeline) && !timeline.getIsOff();
     String location = url.orElse(wasArchiving ? timeline.getUrl() : "");
     if (location.equals(BackupConfig.OFF)) {
@@ -44,7 +44,7 @@ final class ArchiveComparison {
         location.isEmpty()
             ? Optional.empty()
             : Optional.of(
-                ArchiveLocation.open(location, keyFile.or(() -> defaults.keyFileOf(location))));
+                ArchiveLocation.open(location, keyFile.or(() -> invocation.keyFileOf(location))));
     if (archive.isEmpty() && keyFile.isPresent()) {
       throw new CtlException(
           CtlException.INVALID_ARGUMENTS,

@@ -1,6 +1,5 @@
 package io.balsa.kv.ctl.snapshot;
 
-import io.balsa.kv.ctl.client.EnvironmentDefaults;
 import io.balsa.kv.ctl.client.Invocation;
 import io.balsa.kv.ctl.client.Program;
 import io.balsa.kv.ctl.output.CtlException;
@@ -113,13 +112,12 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
           CtlException.INVALID_ARGUMENTS,
           "--skip-hash-check applies only to a file, but " + file + " is a directory");
     }
-    var defaults = new EnvironmentDefaults(Invocation.of(command).environment());
     StoppedMemberState source =
         new StoppedMemberState(
             Disk.ofSystem(),
             file,
             sourceWalDir,
-            (timeline, last) -> archive.requireNoLoss(timeline, last, defaults));
+            (timeline, last) -> archive.requireNoLoss(timeline, last, Invocation.of(command)));
     MemberRestorer.Result restored =
         new MemberRestorer(MemberEnvironment.SYSTEM, Tuning.NONE)
             .run(source, member.toOptions(false));

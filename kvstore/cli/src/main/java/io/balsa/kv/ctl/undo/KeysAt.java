@@ -34,6 +34,8 @@ record KeysAt(long revision, Iterable<KeyValue> keys) {
             ? moment.revision()
             : store.admin().revisionAt(time.build()).getRevision();
     RangeRequest range = span.range().setRevision(revision).build();
+    // Fail now if the revision is compacted, while the caller can still turn to the archive.
+    var _ = store.kv().range(range.toBuilder().clearRangeEnd().setCountOnly(true).build());
     Iterable<RangeStreamResponse> chunks =
         () -> store.kv().withDeadlineAfter(STREAM_TIMEOUT).rangeStream(range);
     return new KeysAt(

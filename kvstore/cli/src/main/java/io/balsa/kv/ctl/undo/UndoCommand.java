@@ -41,7 +41,6 @@ import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -56,7 +55,7 @@ import picocli.CommandLine.Spec;
       "",
       """
       A MOMENT is a revision, a time (2026-03-01T14:30:00Z) or an age (10m). The values come from the cluster's \
-      history, or with --from from its archive. A key has changed meanwhile if it was written after the preview or \
+      history, or from its archive: with --from, or if the history has ended and the member's settings name one. A key has changed meanwhile if it was written after the preview or \
       after --until; without --until, if it exists and has changed more than once. After an interruption, repeat the \
       command with the options that it has printed.\
       """
@@ -104,9 +103,7 @@ public final class UndoCommand implements Callable<Integer> {
   @Option(names = "--yes", description = "Don't ask for confirmation.")
   private boolean isConfirmed;
 
-  @ArgGroup(exclusive = false)
-  private @Nullable ArchiveOptions archive;
-
+  @Mixin private ArchiveOptions archive = new ArchiveOptions();
   @Mixin private UndoRules rules = new UndoRules();
   @Mixin private Client client = new Client();
   @Spec private CommandSpec command = CommandSpec.create();
@@ -138,7 +135,7 @@ public final class UndoCommand implements Callable<Integer> {
       }
       return 0;
     } catch (StatusRuntimeException e) {
-      if (StoreErrors.is(e, KvError.COMPACTED) && archive == null) {
+      if (StoreErrors.is(e, KvError.COMPACTED) && !archive.isNamed()) {
         throw new CtlException(
             "the cluster's history doesn't reach back that far: read the archive with --from");
       }
@@ -193,8 +190,16 @@ public final class UndoCommand implements Callable<Integer> {
   }
 
   private KeysAt read(KeySpan span, Moment moment) throws IOException {
-    if (archive == null) {
-      return KeysAt.inHistory(client.store(), span, moment);
+    if (!archive.isNamed()) {
+      try {
+        return KeysAt.inHistory(client.store(), span, moment);
+      } catch (StatusRuntimeException e) {
+        if (!StoreErrors.is(e, KvError.COMPACTED)
+            || Invocation.of(command).memberArchive().isEmpty()) {
+          throw e;
+        }
+        client.err().println("The cluster's history has ended: reading the member's archive.");
+      }
     }
     var status = client.store().admin().clusterStatus(ClusterStatusRequest.getDefaultInstance());
     List<String> ids =

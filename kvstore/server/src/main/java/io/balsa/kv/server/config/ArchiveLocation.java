@@ -1,6 +1,7 @@
 package io.balsa.kv.server.config;
 
 import io.balsa.kv.model.UsageException;
+import io.balsa.kv.server.directory.ArchiveDirectory;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.model.Bytes;
@@ -31,18 +32,18 @@ public final class ArchiveLocation {
    * @throws UsageException if the URL or the key is invalid
    */
   public static Archive open(String url, Optional<Path> keyFile) {
-    return open(url, keyFile, Tuning.NONE);
+    return open(store(url), keyFile);
   }
 
-  static Archive open(String url, Optional<Path> keyFile, Tuning tuning) {
-    return new Archive(tuning.objectStore(url, store(url)), keyFile.map(ArchiveLocation::readKey));
+  static Archive open(ObjectStore store, Optional<Path> keyFile) {
+    return new Archive(store, keyFile.map(ArchiveLocation::readKey));
   }
 
-  private static ObjectStore store(String url) {
+  static ObjectStore store(String url) {
     try {
       URI uri = URI.create(url);
       return switch (String.valueOf(uri.getScheme())) {
-        case "file" -> ObjectStore.directory(Path.of(uri));
+        case "file" -> new ArchiveDirectory(Path.of(uri));
         case "s3" -> ProgramFeatures.neededBy("balsa-backup-url=s3://").s3(uri);
         default -> throw new UsageException(INVALID_URL);
       };

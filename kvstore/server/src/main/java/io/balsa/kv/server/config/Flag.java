@@ -34,7 +34,18 @@ public record Flag(
     GATE
   }
 
-  boolean isHonoured() {
+  /** Whether this is a flag of Balsa that etcd lacks. */
+  public boolean isOwn() {
+    return name.startsWith("balsa-");
+  }
+
+  /** Whether a value other than the default keeps some clients or peers out. */
+  public boolean restrictsAccess() {
+    return name.matches(
+        "(peer-)?(client-cert-auth|trusted-ca-file)|.*-(crl-file|allowed-cn|allowed-hostname)|cors|host-whitelist");
+  }
+
+  public boolean isHonoured() {
     return treatment == Treatment.HONOURED;
   }
 
@@ -43,7 +54,7 @@ public record Flag(
     return isShared ? description + "; the same on all members" : description;
   }
 
-  boolean isGate() {
+  public boolean isGate() {
     return kind == Kind.GATE;
   }
 
@@ -62,7 +73,7 @@ public record Flag(
   }
 
   /** Returns the name with which users set the flag. */
-  String spelling() {
+  public String spelling() {
     return isGate() ? "--" + FlagTable.GATES + "=" + name : "--" + name;
   }
 }

@@ -11,9 +11,8 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
-/** Reads flags from the environment and the command line, or only from the configuration file, as in etcd. */
+/** Reads flags from the environment, the command line and the configuration file. */
 final class FlagParser {
   private static final String ENV_PREFIX = "ETCD_";
 
@@ -30,7 +29,7 @@ final class FlagParser {
     FlagParser parser = new FlagParser();
     parser.readEnvironment(environment);
     parser.readCommandLine(args);
-    parser.readConfigFile();
+    parser.readConfigFile("etcd".equals(environment.get("BALSA_PROGRAM"))); // Set by the launcher.
     return parser.finish();
   }
 
@@ -96,8 +95,7 @@ final class FlagParser {
     }
   }
 
-  /** Replaces all flags with those in the configuration file, if there is one. */
-  private void readConfigFile() {
+  private void readConfigFile(boolean isEtcd) {
     Setting file = given.get(CONFIG_FILE);
     if (file == null
         || file.value().isEmpty()
@@ -105,21 +103,12 @@ final class FlagParser {
       return;
     }
     given.remove(CONFIG_FILE);
-    if (!given.isEmpty()) {
-      warnings.add(
-          "ignoring the following settings, because --config-file contains the complete configuration: "
-              + given.entrySet().stream()
-                  .map(flag ->
-                      flag.getValue().source().isEmpty()
-                          ? "--" + flag.getKey()
-                          : flag.getValue().source())
-                  .collect(Collectors.joining(", ")));
-    }
+    SortedMap<String, Setting> merged =
+        ProgramFeatures.neededBy(CONFIG_FILE)
+            .readConfigFile(Path.of(file.value()), given, isEtcd, warnings::add);
     given.clear();
+    given.putAll(merged);
     given.put(CONFIG_FILE, file);
-    ProgramFeatures.neededBy(CONFIG_FILE)
-        .readConfigFile(Path.of(file.value()), warnings::add)
-        .forEach((flag, setting) -> given.put(flag.name(), setting));
   }
 
   private static String next(Flag flag, String name, Iterator<String> rest) {

@@ -38,12 +38,12 @@ public final class FlagTable {
 
   private FlagTable() {}
 
-  static Collection<Flag> all() {
+  public static Collection<Flag> all() {
     return FLAGS.values();
   }
 
   /** @throws NullPointerException if there is no such flag or gate */
-  static Flag get(String name) {
+  public static Flag get(String name) {
     return Objects.requireNonNull(FLAGS.get(name), name);
   }
 

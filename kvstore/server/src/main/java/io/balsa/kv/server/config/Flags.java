@@ -9,12 +9,13 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
- * etcd's flags as text, from the configuration file, or from the command line and the environment. A flag overrides its
- * environment variable. Immutable.
+ * A member's settings as text, from the command line, the environment and the configuration file. A flag overrides its environment
+ * variable. Immutable.
  */
 public final class Flags {
   private final SortedMap<String, Setting> given;
@@ -31,6 +32,20 @@ public final class Flags {
   /** @throws UsageException for an unknown or refused flag, or a missing value */
   public static Flags parse(List<String> args, SortedMap<String, String> environment) {
     return FlagParser.parse(args, environment);
+  }
+
+  /** Returns the flags with these settings, without checking them. */
+  public static Flags of(SortedMap<String, Setting> given) {
+    return new Flags(new TreeMap<>(given), List.of());
+  }
+
+  /** Returns these flags with another default for one of them. */
+  public Flags withDefault(String name, String value) {
+    SortedMap<String, Setting> more = new TreeMap<>(given);
+    if (given(name).isEmpty()) {
+      more.put(name, new Setting(value, ""));
+    }
+    return new Flags(more, warnings);
   }
 
   /** Returns the value of a flag, or its default. */
@@ -54,6 +69,11 @@ public final class Flags {
   }
 
   public long number(String name, long min, long max) {
+    if (FlagTable.get(name).isOwn() && get(name).matches("0[0-9_]+")) {
+      throw new UsageException(
+          "--%s must be a number without a leading zero, which could mean octal, not '%s'"
+              .formatted(name, get(name)));
+    }
     long value = parsed(name, Flags::parseNumber, "a number");
     if (value < min || value > max) {
       throw new UsageException(

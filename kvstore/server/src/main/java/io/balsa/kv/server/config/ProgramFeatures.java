@@ -4,9 +4,9 @@ import io.balsa.kv.model.UsageException;
 import io.balsa.raft.archive.ObjectStore;
 import java.net.URI;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -15,7 +15,13 @@ import java.util.function.Supplier;
  * their libraries. All methods throw a {@link UsageException} for an invalid setting.
  */
 public interface ProgramFeatures {
-  Map<Flag, Flags.Setting> readConfigFile(Path file, Consumer<String> warnings);
+  /**
+   * Returns the settings of a configuration file, and those of the flags and variables beside it that apply.
+   *
+   * @param isEtcd whether the program was called by the name {@code etcd}
+   */
+  SortedMap<String, Flags.Setting> readConfigFile(
+      Path file, SortedMap<String, Flags.Setting> beside, boolean isEtcd, Consumer<String> warnings);
 
   ClusterDiscovery discovery(Flags flags);
 

@@ -419,7 +419,6 @@ public record ServerConfig(
     // with different entries.
     long inflightBytes =
         Math.min(RaftConfig.DEFAULT.inflightBytesMax(), memory.bytes(Part.SEND_QUEUES) / 2);
-    long snapshotRate = flags.number("balsa-snapshot-bytes-per-second", 0, Long.MAX_VALUE);
     try {
       RaftConfig.Builder raft =
           RaftConfig.builder()
@@ -440,7 +439,7 @@ public record ServerConfig(
               .logEntriesMax(logEntriesMax(flags, memory))
               .logBytesMax(new DiskPlan(quota(flags), Long.MAX_VALUE).logBytes(false))
               .keepBytes(memory.archiveLogBytes())
-              .snapshotBytesPerSecond(snapshotRate == 0 ? Long.MAX_VALUE : snapshotRate)
+              .snapshotBytesPerSecond(SizeFlags.snapshotBandwidth(flags))
               .refillEmptyDirectory(flags.isOn("balsa-refill-empty-directory"))
               .bootstrapQuorum(bootstrapQuorum(flags))
               .quiesceAfter(Duration.ZERO); // Quiescence only helps hosts with many groups.

@@ -9,7 +9,12 @@ public final class SizeFlags {
   private static final String LISTS = "balsa-min-list-bytes-per-second";
 
   private static final Pattern SIZE =
-      Pattern.compile("([1-9][0-9]{0,17})|([1-9][0-9]{0,8})([KMG])iB");
+      Pattern.compile("([1-9][0-9]{0,17})B?|([1-9][0-9]{0,8})([KMG])iB");
+
+  private static final String SNAPSHOTS = "balsa-snapshot-bytes-per-second";
+
+  /** A smaller size without a unit is more likely meant in KiB, MiB or GiB than in bytes. */
+  private static final long BARE_BYTES_MIN = 100_000;
 
   private static final long LIST_BYTES_MIN = 1 << 20;
 
@@ -26,7 +31,7 @@ public final class SizeFlags {
     if (text.equals("unlimited")) {
       return Long.MAX_VALUE;
     }
-    if (!SIZE.matcher(text).matches() || bytes(LISTS, text) < LIST_BYTES_MIN) {
+    if (!SIZE.matcher(text).matches() || size(LISTS, text) < LIST_BYTES_MIN) {
       throw new UsageException(
           "--"
               + LISTS
@@ -37,12 +42,26 @@ public final class SizeFlags {
     return bytes(LISTS, text);
   }
 
+  static long snapshotBandwidth(Flags flags) {
+    String text = flags.get(SNAPSHOTS);
+    return text.equals("0") ? Long.MAX_VALUE : bytes(SNAPSHOTS, text);
+  }
+
   static long bytes(String flag, String text) {
     return parse("--" + flag, text);
   }
 
   /** @throws UsageException if the text is no size; its message starts with the name */
   public static long parse(String name, String text) {
+    long bytes = size(name, text);
+    if (bytes < BARE_BYTES_MIN && !text.endsWith("B")) {
+      throw new UsageException(
+          "%s: '%2$s' needs a unit, as in %2$sMiB, or %2$sB for bytes".formatted(name, text));
+    }
+    return bytes;
+  }
+
+  private static long size(String name, String text) {
     Matcher size = SIZE.matcher(text);
     if (!size.matches()) {
       throw new UsageException(

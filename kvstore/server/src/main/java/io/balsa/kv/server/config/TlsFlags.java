@@ -81,6 +81,14 @@ public record TlsFlags(
           "--%1$sclient-cert-auth also needs --%1$strusted-ca-file, the CA certificates that verify the other side"
               .formatted(prefix));
     }
+    // etcd's own lists of names have no effect without a certificate, but installers set them anyway.
+    String restriction = names.isEmpty() ? hostsFlag : namesFlag;
+    if (!flags.isDefault(restriction)
+        && (certificate.isPresent() ? trustedCa.isEmpty() : FlagTable.get(restriction).isOwn())) {
+      throw new UsageException(
+          "--%s keeps nobody out without --%2$scert-file and --%2$strusted-ca-file: set both"
+              .formatted(restriction, prefix));
+    }
     TlsVersion versionMin = version(flags, "tls-min-version", TlsVersion.TLS_1_2);
     TlsVersion versionMax = version(flags, "tls-max-version", TlsVersion.TLS_1_3);
     if (versionMin.compareTo(versionMax) > 0) {

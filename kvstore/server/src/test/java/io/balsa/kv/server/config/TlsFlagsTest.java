@@ -81,6 +81,7 @@ final class TlsFlagsTest {
         "--cert-file=c --key-file=k --client-cert-auth | also needs --trusted-ca-file",
         "--auto-tls --client-cert-auth | set --cert-file and --key-file instead",
         "--peer-auto-tls --peer-trusted-ca-file=ca | set --peer-cert-file and --peer-key-file instead",
+        "--cert-file=c --key-file=k --client-cert-allowed-hostname=a | keeps nobody out",
         "--peer-cert-allowed-cn=a --peer-cert-allowed-hostname=b | exclude each other",
         "--tls-min-version=TLS1.1 | --tls-min-version must be TLS1.2 or TLS1.3, not 'TLS1.1'",
         "--tls-min-version=TLS1.3 --tls-max-version=TLS1.2 | higher than --tls-max-version",
