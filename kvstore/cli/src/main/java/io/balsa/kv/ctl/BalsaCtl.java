@@ -108,15 +108,26 @@ public final class BalsaCtl implements Invocation.Source {
       PrintWriter out,
       PrintWriter err,
       List<String> args) {
-    ArgumentOrder order = ArgumentOrder.of(args);
-    try (Invocation invocation = new Invocation(in, environment)) {
+    Invocation invocation = new Invocation(in, environment);
+    int exitCode = FAILED;
+    try (invocation) {
+      exitCode = execute(invocation, out, err, ArgumentOrder.of(args));
+    } finally {
+      invocation.endWith(exitCode);
+    }
+    return exitCode;
+  }
+
+  private static int execute(
+      Invocation invocation, PrintWriter out, PrintWriter err, ArgumentOrder order) {
+    try {
       CommandLine program = commandLine(invocation, order.command()).setOut(out).setErr(err);
       List<String> arguments = CommandNames.complete(program, order.arguments());
       int exitCode = program.execute(arguments.toArray(String[]::new));
       out.flush();
       return exitCode;
     } catch (CtlException e) {
-      err.println(Program.of(environment).error(String.valueOf(e.getMessage())));
+      err.println(Program.of(invocation.environment()).error(String.valueOf(e.getMessage())));
       return e.exitCode();
     }
   }

@@ -189,8 +189,20 @@ final class BalsactlTest {
         "echo $ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY \"$ETCD_WATCH_VALUE\" >" + file + "; exit 3";
     Ctl result = Ctl.run(endpoint(), "watch", "/run", "--rev=2", "--", "sh", "-c", program);
     assertThat(result.exitCode()).isEqualTo(1);
-    assertThat(result.err()).contains("exit code 3");
+    assertThat(result.err()).contains("exit status 3");
     assertThat(file).hasContent("\"PUT\" \"/run\" \"a value\"");
+  }
+
+  @Test
+  void failedProgramAlsoEndsAnInteractiveWatch() throws Exception {
+    ctl("put /run value");
+    try (PipedOutputStream input = new PipedOutputStream();
+        PipedInputStream in = new PipedInputStream(input)) {
+      input.write("watch /run --rev=1 -- false\n".getBytes(StandardCharsets.UTF_8));
+      Ctl result = Ctl.run(in, Map.of(), List.of(endpoint(), "watch", "--interactive"));
+      assertThat(result.exitCode()).isEqualTo(1);
+      assertThat(result.err()).contains("exit status 1");
+    }
   }
 
   @Test

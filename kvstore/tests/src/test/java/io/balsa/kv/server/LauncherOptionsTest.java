@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.ctl.child.ChildProgram;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -9,6 +10,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -116,6 +119,31 @@ final class LauncherOptionsTest {
         .containsExactly(
             "balsa-prepare: invalid arguments '--native now'; see balsa-prepare --help");
     assertThat(cache).exists();
+  }
+
+  @Test
+  void programsOfLockAndWatchGetTheCallersVariables() throws IOException {
+    install(dir);
+    Files.writeString(dir.resolve("runtime/bin/java"), "#!/bin/sh\nenv -0 | tr '\\n\\0' ' \\n'\n");
+    String scripts =
+        Files.readString(dir.resolve("bin/balsa")) + Files.readString(dir.resolve("bin/balsactl"));
+    Map<String, String> assigned = new TreeMap<>();
+    Pattern.compile("(?:^|\\s)(\\w+)=|for (\\w+) in", Pattern.MULTILINE)
+        .matcher(scripts)
+        .results()
+        .forEach(name -> assigned.put(name.group(name.group(1) == null ? 2 : 1), "C"));
+    assigned.keySet().removeIf(name -> name.matches("IFS|BALSA_(CHANGED|DESCRIPTORS|VARIABLE)"));
+
+    for (Map<String, String> given : List.of(assigned, Map.<String, String>of())) {
+      Map<String, String> passed = new TreeMap<>();
+      for (String line : jvmArguments(given, dir.resolve("bin/balsactl"), "lock", "l", "env")) {
+        passed.put(line.split("=", 2)[0], line.substring(line.indexOf('=') + 1));
+      }
+      Map<String, String> restored = ChildProgram.beforeLauncher(passed);
+      assertThat(restored).containsAllEntriesOf(given);
+      assertThat(restored.containsKey("BALSA_MAIN")).isEqualTo(!given.isEmpty());
+      assertThat(restored.keySet()).noneMatch(name -> name.matches("BALSA_(SAVED|CHANGED).*"));
+    }
   }
 
   /** Installs the scripts with a program in place of Java that prints its arguments. */

@@ -127,7 +127,7 @@ public final class Client {
     return command.root().commandLine().getParseResult().originalArgs();
   }
 
-  private Invocation invocation() {
+  public Invocation invocation() {
     return Invocation.of(command);
   }
 

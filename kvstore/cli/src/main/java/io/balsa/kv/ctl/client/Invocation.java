@@ -14,6 +14,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -23,6 +24,7 @@ public final class Invocation implements AutoCloseable {
   private final InputStream in;
   private final Map<String, String> environment;
   private final Deque<Runnable> atEnd = new ConcurrentLinkedDeque<>();
+  private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
   private @Nullable Flags memberSettings;
 
   /** The root command, through which the other commands find their invocation. */
@@ -81,6 +83,16 @@ public final class Invocation implements AutoCloseable {
   /** Registers a task that runs when the command has ended, before those registered earlier. */
   public void atEnd(Runnable task) {
     atEnd.push(task);
+  }
+
+  /** Records that the run has ended, and that its output is complete. Only the first call counts. */
+  public void endWith(int code) {
+    exitCode.complete(code);
+  }
+
+  /** Waits until the run has ended, and returns its exit code. */
+  int awaitEnd() {
+    return exitCode.join();
   }
 
   /** Returns the default directory for temporary files, which can be as large as the store. The JVM itself ignores {@code TMPDIR}. */

@@ -1,13 +1,11 @@
 package io.balsa.kv.ctl.client;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Lets a command clean up when the process is stopped by Ctrl-C or SIGTERM. The process ends when the command has closed
- * this object, at the latest after ten seconds. Thread-safe.
- */
+/** Lets a command clean up when the process is stopped by Ctrl-C or SIGTERM. Thread-safe. */
 public final class StopSignal implements AutoCloseable {
   private static final int EXIT_INTERRUPTED = 130;
   private static final long CLEANUP_SECONDS = 10;
@@ -17,21 +15,38 @@ public final class StopSignal implements AutoCloseable {
   private final Thread hook;
   private volatile int exitCode = EXIT_INTERRUPTED;
 
-  /** @param onStop called on another thread when the process is stopped; must not block */
+  /**
+   * After a signal, the process ends when the command has closed this object, at the latest after ten seconds.
+   *
+   * @param onStop called on another thread when the process is stopped; must not block
+   */
   public StopSignal(Runnable onStop) {
-    hook = new Thread(() -> stop(onStop), "stop");
+    this(onStop, Optional.empty());
+  }
+
+  private StopSignal(Runnable onStop, Optional<Invocation> awaited) {
+    hook = new Thread(() -> stop(onStop, awaited), "stop");
     Runtime.getRuntime().addShutdownHook(hook);
   }
 
-  private void stop(Runnable onStop) {
+  /** After a signal, the process ends only when the command does, however long that takes, and with the command's exit code. */
+  public static StopSignal awaiting(Invocation invocation, Runnable onStop) {
+    return new StopSignal(onStop, Optional.of(invocation));
+  }
+
+  private void stop(Runnable onStop, Optional<Invocation> awaited) {
     requested.countDown();
     onStop.run();
+    Runtime.getRuntime().halt(awaited.map(Invocation::awaitEnd).orElseGet(this::awaitCleanup));
+  }
+
+  private int awaitCleanup() {
     try {
       var _ = closed.await(CLEANUP_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    Runtime.getRuntime().halt(exitCode);
+    return exitCode;
   }
 
   /** From now on, stopping the process is the expected end of the command, and its exit code is 0. */

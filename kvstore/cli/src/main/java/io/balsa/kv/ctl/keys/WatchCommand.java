@@ -1,6 +1,8 @@
 package io.balsa.kv.ctl.keys;
 
+import com.google.common.base.Throwables;
 import io.balsa.kv.client.WatchQueue;
+import io.balsa.kv.ctl.child.ChildProgram;
 import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.LineInput;
@@ -14,7 +16,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -42,21 +47,40 @@ public final class WatchCommand implements Callable<Integer> {
 
   @Mixin private Client client = new Client();
 
-  /** Set when the interactive mode ends, and with it all of its watches. */
-  private volatile boolean hasEnded;
+  /** Fails when the interactive mode ends, and with it all of its watches. */
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (isInteractive) {
-      try {
-        readLines();
-      } finally {
-        hasEnded = true;
-      }
+      interact();
     } else {
       run(arguments.parse(client.originalArguments(), client.environment()));
     }
     throw new CtlException(CtlException.CANCELED, "the member has canceled the watch");
+  }
+
+  /** Reads the input on another thread, so that a failed program can end the command. */
+  private void interact() throws IOException, InterruptedException {
+    Thread.ofPlatform()
+        .name("input")
+        .daemon()
+        .start(() -> {
+          try {
+            readLines();
+          } catch (IOException | RuntimeException e) {
+            ended.completeExceptionally(e);
+          }
+        });
+    try {
+      ended.get();
+    } catch (ExecutionException e) {
+      Throwable cause = Objects.requireNonNull(e.getCause());
+      Throwables.throwIfInstanceOf(cause, IOException.class);
+      Throwables.throwIfUnchecked(cause);
+    } finally {
+      ended.cancel(false);
+    }
   }
 
   private void readLines() throws IOException {
@@ -98,11 +122,11 @@ public final class WatchCommand implements Callable<Integer> {
     try {
       follow(stream, program);
     } catch (StatusRuntimeException e) {
-      if (!hasEnded) {
+      if (!ended.isDone()) {
         client.err().println("the watch has ended: " + CallFailure.describe(e.getStatus()));
       }
     } catch (IOException | CtlException e) {
-      client.err().println(e.getMessage());
+      ended.completeExceptionally(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -148,19 +172,15 @@ public final class WatchCommand implements Callable<Integer> {
   }
 
   private static void execute(List<String> program, long revision, Event event)
-      throws IOException, InterruptedException {
-    ProcessBuilder process = new ProcessBuilder(program).inheritIO();
-    process
-        .environment()
-        .putAll(
-            Map.of(
-                "ETCD_WATCH_REVISION", Long.toString(revision),
-                "ETCD_WATCH_EVENT_TYPE", QuotedText.quote(event.getType().name()),
-                "ETCD_WATCH_KEY", QuotedText.quote(event.getKv().getKey()),
-                "ETCD_WATCH_VALUE", QuotedText.quote(event.getKv().getValue())));
-    int exitCode = process.start().waitFor();
-    if (exitCode != 0) {
-      throw new CtlException("%s has failed with exit code %d".formatted(program.get(0), exitCode));
+      throws IOException {
+    Map<String, String> variables = ChildProgram.environment();
+    variables.put("ETCD_WATCH_REVISION", Long.toString(revision));
+    variables.put("ETCD_WATCH_EVENT_TYPE", QuotedText.quote(event.getType().name()));
+    variables.put("ETCD_WATCH_KEY", QuotedText.quote(event.getKv().getKey()));
+    variables.put("ETCD_WATCH_VALUE", QuotedText.quote(event.getKv().getValue()));
+    ChildProgram.Ending ending = ChildProgram.run(program, variables);
+    if (ending.exitCode() != 0) {
+      throw new CtlException("%s has failed (%s)".formatted(program.getFirst(), ending));
     }
   }
 }

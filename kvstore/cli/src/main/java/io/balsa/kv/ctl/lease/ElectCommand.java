@@ -50,9 +50,8 @@ public final class ElectCommand implements Callable<Integer> {
           CtlException.INVALID_ARGUMENTS, "use either VALUE to take part, or --listen to observe");
     }
     Context.CancellableContext running = Context.current().withCancellation();
-    try (StopSignal stop = new StopSignal(() -> running.cancel(null))) {
+    try (StopSignal stop = StopSignal.awaiting(client.invocation(), () -> running.cancel(null))) {
       if (isListening) {
-        stop.expect();
         running.run(() -> observe(stop));
       } else {
         campaign(running, stop);
@@ -78,6 +77,9 @@ public final class ElectCommand implements Callable<Integer> {
         throw e;
       }
     }
+    if (!stop.isRequested()) {
+      throw new CtlException("the member has ended the observation");
+    }
   }
 
   private void campaign(Context running, StopSignal stop) throws Exception {
@@ -92,7 +94,6 @@ public final class ElectCommand implements Callable<Integer> {
           running.call(
               () -> ElectionGrpc.newBlockingStub(client.store().channel()).campaign(request));
       session.printKey(won.getLeader().getKey());
-      stop.expect();
       session.awaitStop(stop);
     }
   }

@@ -1,13 +1,14 @@
 package io.balsa.kv.ctl.lease;
 
+import io.balsa.kv.ctl.child.ChildProgram;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.StopSignal;
 import io.balsa.kv.ctl.output.ByteText;
+import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.proto.lock.LockGrpc;
 import io.balsa.kv.proto.lock.LockRequest;
 import io.balsa.kv.proto.lock.LockResponse;
 import io.grpc.Context;
-import java.io.File;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +26,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "The program runs with the variables ETCD_LOCK_KEY and ETCD_LOCK_REV, and its exit code is that of"
-          + " this command. Write -- before a program with options of its own."
+          + " this command. After Ctrl-C or SIGTERM, the lock stays taken until the program has ended. Write -- before a program with options of its own."
     })
 public final class LockCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the lock.")
@@ -48,7 +49,7 @@ public final class LockCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     Context.CancellableContext waiting = Context.current().withCancellation();
-    try (StopSignal stop = new StopSignal(() -> waiting.cancel(null));
+    try (StopSignal stop = StopSignal.awaiting(client.invocation(), () -> waiting.cancel(null));
         Session session = new Session(client, ttl)) {
       LockResponse lock =
           waiting.call(() ->
@@ -59,24 +60,23 @@ public final class LockCommand implements Callable<Integer> {
                           .setLease(session.lease())
                           .build()));
       if (!program.isEmpty()) {
-        return run(lock);
+        run(lock);
+        return 0;
       }
       session.printKey(lock.getKey());
-      stop.expect();
       session.awaitStop(stop);
       return 0;
     }
   }
 
-  private int run(LockResponse lock) throws IOException, InterruptedException {
-    ProcessBuilder process =
-        new ProcessBuilder(program).inheritIO().redirectInput(new File("/dev/null"));
-    process
-        .environment()
-        .putAll(
-            Map.of(
-                "ETCD_LOCK_KEY", ByteText.decode(lock.getKey()),
-                "ETCD_LOCK_REV", Long.toString(lock.getHeader().getRevision())));
-    return process.start().waitFor();
+  /** As in etcdctl, the variables of an enclosing lock stay. */
+  private void run(LockResponse lock) throws IOException {
+    Map<String, String> variables = ChildProgram.environment();
+    variables.putIfAbsent("ETCD_LOCK_KEY", ByteText.decode(lock.getKey()));
+    variables.putIfAbsent("ETCD_LOCK_REV", Long.toString(lock.getHeader().getRevision()));
+    ChildProgram.Ending ending = ChildProgram.run(program, variables);
+    if (ending.exitCode() != 0) {
+      throw new CtlException(ending.exitCode(), ending.toString());
+    }
   }
 }

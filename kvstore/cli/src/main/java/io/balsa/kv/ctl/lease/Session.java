@@ -7,9 +7,11 @@ import io.balsa.kv.ctl.client.StopSignal;
 import io.balsa.kv.ctl.keys.Replies;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.RangeResponse;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 
 /** A lease that is renewed until the session is closed. Closing it revokes the lease, which deletes the lease's keys. */
 final class Session implements AutoCloseable {
@@ -31,7 +33,11 @@ final class Session implements AutoCloseable {
   /** Prints the key with which this session holds a lock or leads an election. */
   void printKey(ByteString key) {
     RangeRequest request = RangeRequest.newBuilder().setKey(key).build();
-    client.print(Replies.of(client.store().kv().range(request)));
+    RangeResponse found = client.store().kv().range(request);
+    if (found.getKvsCount() == 0) {
+      throw new CtlException("the key was deleted, or its lease has expired");
+    }
+    client.print(Replies.of(found));
   }
 
   long lease() {
@@ -44,10 +50,12 @@ final class Session implements AutoCloseable {
    * @throws CtlException if the lease expires before
    */
   void awaitStop(StopSignal stop) throws InterruptedException {
+    // A lease that was overdue during the wait for the key may have been renewed since.
+    CompletableFuture<Void> lost = lease.lost().isDone() ? new CompletableFuture<>() : lease.lost();
     while (!stop.await(CHECK_INTERVAL)) {
-      if (lease.isOverdue()) {
+      if (lease.isOverdue() || lost.isDone()) {
         throw new CtlException(
-            "the lease has expired, because the cluster didn't renew it in time");
+            "the lease has expired, because it was revoked, or the cluster didn't renew it in time");
       }
     }
   }
