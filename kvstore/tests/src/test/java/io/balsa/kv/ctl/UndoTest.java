@@ -216,6 +216,32 @@ final class UndoTest {
   }
 
   @Test
+  void namespaceReturnsFromBeforeTheBeginningOfItsDeletion() {
+    String from = " --from=" + archive.toUri();
+    cluster.await(() -> Ctl.run("backup", "status", from.strip()).exitCode() == 0);
+    String namespace = "/registry/namespaces/shop";
+    String terminating = "{\"metadata\":{\"deletionTimestamp\":\"2026-03-01T14:30:00Z\"}}";
+    put("{\"metadata\":{}}", namespace);
+    long good = put("pod", "/registry/pods/shop/a");
+    String before = contents();
+    put(terminating, namespace);
+    store.deletePrefix("/registry/pods/").join();
+    long last = put(terminating, namespace);
+    store.deletePrefix(namespace).join();
+
+    String undo = "undo --kubernetes-namespace=shop --to=";
+    String found = "back to revision " + good + ": 2 to restore";
+    for (long to = good; to <= last + 1; to++) {
+      assertThat(ctl(0, undo + to + " --dry-run").out()).contains(found);
+    }
+    ctl(0, "compaction " + last);
+    assertThat(ctl(1, undo + last).err()).contains("deletion", "--from");
+    String fromArchive = undo + put("later", "/other") + from + " --yes";
+    cluster.await(() -> ctl(fromArchive, InputStream.nullInputStream()).exitCode() == 0);
+    assertThat(contents()).isEqualTo("/other=later " + before);
+  }
+
+  @Test
   void compactedValuesComeOnlyFromTheClustersOwnArchive() {
     String from = " --from=" + archive.toUri();
     cluster.await(() -> Ctl.run("backup", "status", from.strip()).exitCode() == 0);

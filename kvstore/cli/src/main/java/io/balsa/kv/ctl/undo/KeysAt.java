@@ -9,23 +9,32 @@ import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeStreamResponse;
+import io.balsa.kv.proto.admin.KeyChange;
+import io.balsa.kv.proto.admin.KeyHistoryRequest;
 import io.balsa.kv.proto.admin.RevisionAtRequest;
 import io.balsa.kv.state.ReadView;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Function;
+import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A range of keys at one revision, read in pieces of bounded size. */
-record KeysAt(long revision, Iterable<KeyValue> keys) {
-  private static final int PAGE_BYTES = 1 << 20;
+/** The keys at one revision. */
+sealed interface KeysAt {
+  long revision();
 
-  /**
-   * The deadline of a range stream. It replaces {@code --command-timeout}, because the stream stays open until all keys are
-   * compared.
-   */
-  private static final Duration STREAM_TIMEOUT = Duration.ofHours(1);
+  /** Returns a range of keys, which is read in pieces of bounded size. */
+  Iterable<KeyValue> keys(KeySpan span);
+
+  Optional<KeyValue> get(ByteString key);
+
+  /** Returns the latest change of a key through this revision; empty if the remaining history has none. */
+  Optional<KeyChange> lastChange(ByteString key);
+
+  /** Returns the keys at an earlier revision, if that needs no further look-up or replay. */
+  Optional<KeysAt> rewind(long earlier);
 
   static KeysAt inHistory(StoreClient store, KeySpan span, Moment moment) {
     var time = RevisionAtRequest.newBuilder().setUnixMs(moment.timeMillis());
@@ -33,34 +42,100 @@ record KeysAt(long revision, Iterable<KeyValue> keys) {
         moment.isRevision()
             ? moment.revision()
             : store.admin().revisionAt(time.build()).getRevision();
-    RangeRequest range = span.range().setRevision(revision).build();
     // Fail now if the revision is compacted, while the caller can still turn to the archive.
-    var _ = store.kv().range(range.toBuilder().clearRangeEnd().setCountOnly(true).build());
-    Iterable<RangeStreamResponse> chunks =
-        () -> store.kv().withDeadlineAfter(STREAM_TIMEOUT).rangeStream(range);
-    return new KeysAt(
-        revision,
-        Iterables.concat(
-            Iterables.transform(chunks, chunk -> chunk.getRangeResponse().getKvsList())));
+    var probe = RangeRequest.newBuilder().setKey(span.key()).setRevision(revision).setCountOnly(true);
+    var _ = store.kv().range(probe.build());
+    return new InHistory(store, revision);
   }
 
-  static KeysAt inArchive(ArchiveReplay replay, KeySpan span, Moment moment) throws IOException {
+  static KeysAt inArchive(ArchiveReplay replay, Moment moment) throws IOException {
     replay.restore(moment);
-    long revision = Math.min(moment.revision(), replay.revision());
-    Function<ByteString, List<KeyValue>> pageFrom =
-        key -> {
-          try (ReadView view = replay.state().view()) {
-            return view.page(
-                span.range().setKey(key).setRevision(revision).build(), Long.MAX_VALUE, PAGE_BYTES);
-          }
-        };
-    Iterable<List<KeyValue>> pages =
-        () ->
-            Stream.iterate(
-                    pageFrom.apply(span.key()),
-                    page -> !page.isEmpty(),
-                    page -> pageFrom.apply(page.get(page.size() - 1).getKey().concat(KeySpan.ZERO)))
-                .iterator();
-    return new KeysAt(revision, Iterables.concat(pages));
+    return new InArchive(replay, Math.min(moment.revision(), replay.revision()));
+  }
+
+  /** The keys in the running cluster. */
+  record InHistory(StoreClient store, long revision) implements KeysAt {
+    /**
+     * The deadline of a range stream. It replaces {@code --command-timeout}, because the stream stays open until all keys are
+     * compared.
+     */
+    private static final Duration STREAM_TIMEOUT = Duration.ofHours(1);
+
+    @Override
+    public Iterable<KeyValue> keys(KeySpan span) {
+      RangeRequest range = span.range().setRevision(revision).build();
+      Iterable<RangeStreamResponse> chunks =
+          () -> store.kv().withDeadlineAfter(STREAM_TIMEOUT).rangeStream(range);
+      return Iterables.concat(
+          Iterables.transform(chunks, chunk -> chunk.getRangeResponse().getKvsList()));
+    }
+
+    @Override
+    public Optional<KeyValue> get(ByteString key) {
+      var request = RangeRequest.newBuilder().setKey(key).setRevision(revision).build();
+      return store.kv().range(request).getKvsList().stream().findFirst();
+    }
+
+    @Override
+    public Optional<KeyChange> lastChange(ByteString key) {
+      var request = KeyHistoryRequest.newBuilder().setKey(key).setBefore(revision + 1).setLimit(1);
+      try {
+        return store.admin().keyHistory(request.build()).getChangesList().stream().findFirst();
+      } catch (StatusRuntimeException e) {
+        if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+          throw e;
+        }
+        return Optional.empty(); // The server is etcd.
+      }
+    }
+
+    @Override
+    public Optional<KeysAt> rewind(long earlier) {
+      return Optional.empty();
+    }
+  }
+
+  /** The keys in a state that was replayed from the archive. */
+  record InArchive(ArchiveReplay replay, long revision) implements KeysAt {
+    private static final int PAGE_BYTES = 1 << 20;
+
+    @Override
+    public Iterable<KeyValue> keys(KeySpan span) {
+      Iterable<List<KeyValue>> pages =
+          () ->
+              Stream.iterate(
+                      page(span.range()),
+                      page -> !page.isEmpty(),
+                      page -> page(span.range().setKey(page.getLast().getKey().concat(KeySpan.ZERO))))
+                  .iterator();
+      return Iterables.concat(pages);
+    }
+
+    private List<KeyValue> page(RangeRequest.Builder range) {
+      try (ReadView view = replay.state().view()) {
+        return view.page(range.setRevision(revision).build(), Long.MAX_VALUE, PAGE_BYTES);
+      }
+    }
+
+    @Override
+    public Optional<KeyValue> get(ByteString key) {
+      return page(RangeRequest.newBuilder().setKey(key)).stream().findFirst();
+    }
+
+    @Override
+    public Optional<KeyChange> lastChange(ByteString key) {
+      try (ReadView view = replay.state().view()) {
+        return view.changes(key, revision + 1, 1).stream().findFirst();
+      }
+    }
+
+    @Override
+    public Optional<KeysAt> rewind(long earlier) {
+      try (ReadView view = replay.state().view()) {
+        return earlier >= view.compactedRevision()
+            ? Optional.of(new InArchive(replay, earlier))
+            : Optional.empty();
+      }
+    }
   }
 }

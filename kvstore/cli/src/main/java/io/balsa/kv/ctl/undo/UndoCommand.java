@@ -24,6 +24,7 @@ import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.admin.ClusterStatusRequest;
+import io.balsa.kv.proto.admin.KeyChange;
 import io.balsa.kv.server.config.JvmHeap;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -76,7 +77,7 @@ public final class UndoCommand implements Callable<Integer> {
   @Option(
       names = "--kubernetes-namespace",
       paramLabel = "NAME",
-      description = "Only this namespace and its objects, below --prefix (/registry/).")
+      description = "Only this namespace and its objects, below --prefix (/registry/). If its deletion had begun at --to, goes back to before that.")
   private Optional<String> namespace = Optional.empty();
 
   @Option(
@@ -159,11 +160,14 @@ public final class UndoCommand implements Callable<Integer> {
     long revision = client.store().kv().range(probe).getHeader().getRevision();
     KeysAt now = KeysAt.inHistory(client.store(), span, Moment.revision(revision));
     var only = namespace.map(name -> new KubernetesNamespace(start, name));
+    if (only.isPresent()) {
+      old = beforeDeletion(only.get(), span, old, now);
+    }
     List<Iterator<KeyValue>> states = new ArrayList<>();
     for (KeysAt at : Stream.concat(Stream.of(old, now), end.stream()).toList()) {
       states.add(
           Iterators.filter(
-              at.keys().iterator(), kv -> only.isEmpty() || only.get().contains(kv.getKey())));
+              at.keys(span).iterator(), kv -> only.isEmpty() || only.get().contains(kv.getKey())));
     }
     Map<Long, Boolean> leases =
         CacheBuilder.newBuilder().maximumSize(CACHED_LEASES_MAX).<Long, Boolean>build().asMap();
@@ -189,6 +193,49 @@ public final class UndoCommand implements Callable<Integer> {
         .formatted(old.revision(), untilOption, rules.resumed.orElse(revision));
   }
 
+  /** Returns the keys directly before the namespace's deletion, if that had begun at the chosen moment. */
+  private KeysAt beforeDeletion(KubernetesNamespace only, KeySpan span, KeysAt chosen, KeysAt now)
+      throws IOException {
+    KeysAt at = chosen;
+    // A namespace that was created later isn't replaced with an older one of its name.
+    if (at.get(only.key()).isEmpty() && now.get(only.key()).isPresent()) {
+      return at;
+    }
+    for (var step = deletionStep(only, at); step.isPresent(); step = deletionStep(only, at)) {
+      if (at.equals(chosen)) {
+        client
+            .err()
+            .printf(
+                "The deletion of the namespace had begun by revision %d: going back to its beginning.%n",
+                at.revision());
+      }
+      long earlier = step.get() - 1;
+      Optional<KeysAt> rewound = at.rewind(earlier);
+      at = rewound.isPresent() ? rewound.get() : read(span, Moment.revision(earlier));
+    }
+    return at;
+  }
+
+  /** Returns the revision of the latest change of the namespace's key, if this change is a part of its deletion. */
+  private Optional<Long> deletionStep(KubernetesNamespace only, KeysAt at) {
+    Optional<KeyValue> stored = at.get(only.key());
+    if (stored.isEmpty()) {
+      return at.lastChange(only.key()).map(KeyChange::getRevision);
+    }
+    return switch (KubernetesNamespace.phaseOf(stored.get().getValue())) {
+      case ACTIVE -> Optional.empty();
+      case TERMINATING -> Optional.of(stored.get().getModRevision());
+      case UNREADABLE -> {
+        client
+            .err()
+            .printf(
+                "The namespace's value is encrypted or unknown, so its deletion may have begun before revision %d. If objects are missing below, set --to=%d.%n",
+                at.revision(), stored.get().getModRevision() - 1);
+        yield Optional.empty();
+      }
+    };
+  }
+
   private KeysAt read(KeySpan span, Moment moment) throws IOException {
     if (!archive.isNamed()) {
       try {
@@ -209,7 +256,7 @@ public final class UndoCommand implements Callable<Integer> {
     for (String id : archive.open(command).timelineIds()) {
       if (ids.contains(id)) {
         return KeysAt.inArchive(
-            archive.replay(command, archive.timelineOf(command, id, moment)), span, moment);
+            archive.replay(command, archive.timelineOf(command, id, moment)), moment);
       }
     }
     throw new CtlException(

@@ -26,4 +26,23 @@ final class KubernetesNamespaceTest {
           .isEqualTo(name.equals(owner));
     }
   }
+
+  /** The protobuf values have the envelope of k8s.io/apimachinery's runtime.Unknown, and the field numbers of its generated.proto. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          {"metadata":{"name":"a","deletionTimestamp":"2026-03-01T14:30:00Z"}} | TERMINATING
+          {"metadata":{"deletionTimestamp":null,"annotations":{"deletionTimestamp":"x"}}} | ACTIVE
+          6b3873000a040a027631120d0a0b0a0161420208014a020802 | TERMINATING
+          6b3873000a040a02763112090a070a016142020801 | ACTIVE
+          6b3873000a040a0276 | UNREADABLE
+          k8s:enc:aescbc:v1:key1:... | UNREADABLE
+          """)
+  void phaseIsReadFromJsonAndProtobuf(String value, KubernetesNamespace.Phase phase) {
+    ByteString bytes =
+        value.startsWith("6b") ? ByteString.fromHex(value) : ByteString.copyFromUtf8(value);
+    assertThat(KubernetesNamespace.phaseOf(bytes)).isEqualTo(phase);
+  }
 }
