@@ -8,6 +8,7 @@ import io.balsa.kv.ctl.client.Program;
 import io.balsa.kv.ctl.doctor.DoctorCommand;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.ctl.output.TextWriter;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.model.UnknownCommandException;
 import io.balsa.kv.model.UsageException;
@@ -111,7 +112,7 @@ public final class BalsaCtl implements Invocation.Source {
     Invocation invocation = new Invocation(in, environment);
     int exitCode = FAILED;
     try (invocation) {
-      exitCode = execute(invocation, out, err, ArgumentOrder.of(args));
+      exitCode = execute(invocation, new TextWriter(out), new TextWriter(err), ArgumentOrder.of(args));
     } finally {
       invocation.endWith(exitCode);
     }
@@ -149,6 +150,8 @@ public final class BalsaCtl implements Invocation.Source {
       line.getCommandSpec().usageMessage().description("Works on snapshots of Balsa and etcd.");
     }
     return line.setExpandAtFiles(false)
+        // The outputs would escape the sequences for colours.
+        .setColorScheme(CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF))
         .setOverwrittenOptionsAllowed(program.isEtcdTool())
         .setCaseInsensitiveEnumValuesAllowed(true)
         .registerConverter(Duration.class, BalsaCtl::duration)

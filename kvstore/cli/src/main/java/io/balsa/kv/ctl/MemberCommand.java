@@ -11,6 +11,7 @@ import io.balsa.kv.ctl.output.Reply;
 import io.balsa.kv.ctl.output.TextTable;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MemberAddRequest;
 import io.balsa.kv.proto.MemberListRequest;
@@ -106,7 +107,7 @@ final class MemberCommand {
                   .commandLine()
                   .getErr()
                   .println(
-                      MemberId.nameOf(member.getMember())
+                      UserText.line(MemberId.nameOf(member.getMember()))
                           + " is a pending voter: it counts towards no quorum until it has caught up"));
     } catch (StatusRuntimeException e) {
       return; // The server is etcd, or the user may not read the status.
@@ -176,12 +177,18 @@ final class MemberCommand {
                           isLearner ? " as learner " : " ",
                           response.getHeader().getClusterId()));
               text.line("");
-              text.line("ETCD_NAME=\"" + name + "\"");
-              text.line("ETCD_INITIAL_CLUSTER=\"" + initialCluster + "\"");
-              text.line("ETCD_INITIAL_ADVERTISE_PEER_URLS=\"" + String.join(",", peerUrls) + "\"");
+              text.line(assignment("ETCD_NAME", name));
+              text.line(assignment("ETCD_INITIAL_CLUSTER", initialCluster));
+              text.line(assignment("ETCD_INITIAL_ADVERTISE_PEER_URLS", String.join(",", peerUrls)));
               text.line("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
             }));
     return BalsaCtl.SUCCESS;
+  }
+
+  /** Uses etcdctl's double quotes, unless a shell would interpret the value in them. */
+  private static String assignment(String variable, String value) {
+    boolean isInert = UserText.exact(value).equals(value) && !value.matches(".*[$`!].*");
+    return variable + "=" + (isInert ? '"' + value + '"' : UserText.shellWord(value));
   }
 
   @Command(

@@ -11,6 +11,7 @@ import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.UsageException;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MemberAddRequest;
 import io.balsa.kv.server.directory.DataDirectory;
@@ -169,7 +170,7 @@ final class MemberJoinCommand implements Callable<Integer> {
     byName.put(name, ownUrls);
     for (Member member : members) {
       if (!sorted(member.getPeerURLsList()).equals(sorted(ownUrls))) {
-        boolean isUsable = !member.getName().isEmpty() && !byName.containsKey(member.getName());
+        boolean isUsable = member.getName().matches("[^,=]+") && UserText.line(member.getName()).equals(member.getName()) && !byName.containsKey(member.getName());
         byName.put(
             isUsable ? member.getName() : new MemberId(member.getID()).toString(),
             member.getPeerURLsList());

@@ -9,6 +9,7 @@ import io.balsa.kv.daemon.log.LogSettings;
 import io.balsa.kv.daemon.log.LogSetup;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.model.UsageException;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.server.KvServer;
 import io.balsa.kv.server.MemberEnvironment;
@@ -258,7 +259,7 @@ public final class BalsaMain {
   private static int explain(int exitCode, RuntimeException e) {
     LogSetup.flush();
     runBounded(
-        "balsa-exit", () -> System.err.println("balsa: " + e.getMessage()), PRINT_MILLIS_MAX);
+        "balsa-exit", () -> System.err.println(UserText.line("balsa: " + e.getMessage())), PRINT_MILLIS_MAX);
     return exitCode;
   }
 

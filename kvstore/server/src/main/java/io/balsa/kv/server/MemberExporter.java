@@ -4,6 +4,7 @@ import io.balsa.kv.etcd.EtcdExport;
 import io.balsa.kv.etcd.bbolt.BboltEncoder;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.snapshot.SnapshotDownload;
 import io.balsa.kv.snapshot.SnapshotHash;
@@ -55,7 +56,7 @@ public final class MemberExporter {
       throw new StartupException(
           ("the data in %s is damaged: %s. Export another member, or make a cluster from the readable data with"
                   + " 'balsactl snapshot restore %1$s --data-dir NEW_DIR'")
-              .formatted(dataDir, String.join("; ", end.problems())));
+              .formatted(UserText.shellWord(dataDir), String.join("; ", end.problems())));
     }
     try (KvStateMachine state = KvStateMachine.open(stateCopy, config)) {
       long bytes = write(state, new MemberList(member.membership()), file);

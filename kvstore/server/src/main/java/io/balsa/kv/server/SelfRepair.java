@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
@@ -102,7 +103,7 @@ final class SelfRepair {
 
   private String lastResort() {
     return "If no majority can return, make a new cluster from what is readable: 'balsactl snapshot restore %s --data-dir NEW_DIR'"
-        .formatted(config.dataDir());
+        .formatted(UserText.shellWord(config.dataDir()));
   }
 
   private boolean isAllowed() {
@@ -131,7 +132,7 @@ final class SelfRepair {
       throw new StartupException(
           ("the data of this member is damaged (%s), and it can't be repaired automatically: %s. For details, run"
                   + " 'balsactl log verify %s'. If the files were only moved and are back, start once with --balsa-self-repair=false. %s")
-              .formatted(damage, e.getMessage(), config.dataDir(), lastResort()),
+              .formatted(damage, e.getMessage(), UserText.shellWord(config.dataDir()), lastResort()),
           e);
     }
   }

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -203,6 +204,40 @@ final class BalsactlTest {
       assertThat(result.exitCode()).isEqualTo(1);
       assertThat(result.err()).contains("exit status 1");
     }
+  }
+
+  @Test
+  void namesStayTextExceptInTheDataOfGet() {
+    String name = "/x\nforged\033[1m\u009b" + (char) 0x202e;
+    String lease = ctl("lease grant 600").out().split(" ", -1)[1];
+    ctl("put /first value");
+    for (List<String> setUp :
+        List.of(
+            List.of("put", name, "value", "--lease=" + lease),
+            List.of("user", "add", name, "--no-password"),
+            List.of("role", "add", "team"),
+            List.of("role", "grant-permission", "team", "read", name),
+            List.of("quota", "set", name, "1MiB"),
+            List.of("limit", "set", name, "5"))) {
+      String[] arguments = Stream.concat(Stream.of(endpoint()), setUp.stream()).toArray(String[]::new);
+      assertThat(Ctl.run(arguments).exitCode()).as("%s", setUp).isZero();
+    }
+    for (String command :
+        List.of(
+            "user list",
+            "user list -w json",
+            "role get team",
+            "quota list",
+            "limit list",
+            "lease timetolive --keys " + lease,
+            "undo --prefix=/ --to=1 --dry-run")) {
+      assertThat(ctl(command).out())
+          .as(command)
+          .contains("/x\\nforged")
+          .doesNotContainPattern("[\\p{C}&&[^\\n\\t]]");
+    }
+    assertThat(Ctl.run(endpoint(), "limit", "remove", name + "2").err()).hasLineCount(1);
+    assertThat(ctl("get /x --prefix").out()).isEqualTo(name + "\nvalue\n");
   }
 
   @Test

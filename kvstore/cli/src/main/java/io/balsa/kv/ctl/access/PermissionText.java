@@ -3,6 +3,7 @@ package io.balsa.kv.ctl.access;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.ctl.output.ByteText;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.proto.Permission;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -24,7 +25,7 @@ final class PermissionText {
                     .build())
             : permissions;
     return "Role "
-        + role
+        + UserText.line(role)
         + "\nKV Read:"
         + list(shown, Permission.Type.READ)
         + "\nKV Write:"
@@ -36,7 +37,7 @@ final class PermissionText {
         .filter(permission ->
             permission.getPermType() == type
                 || permission.getPermType() == Permission.Type.READWRITE)
-        .map(permission -> "\n\t" + range(permission))
+        .map(permission -> "\n\t" + UserText.line(range(permission)))
         .collect(Collectors.joining());
   }
 

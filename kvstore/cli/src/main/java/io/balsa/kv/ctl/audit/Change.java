@@ -3,6 +3,7 @@ package io.balsa.kv.ctl.audit;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.ctl.output.Output;
 import io.balsa.kv.ctl.output.QuotedText;
+import io.balsa.kv.model.UserText;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
@@ -81,7 +82,7 @@ final class Change {
     if (field instanceof ByteString data) {
       return Base64.getEncoder().encodeToString(data.toByteArray());
     }
-    return field instanceof String text ? escape(text) : field;
+    return field instanceof String text ? UserText.exact(text) : field;
   }
 
   static String time(long millis) {
@@ -93,11 +94,6 @@ final class Change {
     if (text.isEmpty()) {
       return "-";
     }
-    return text.contains(" ") || text.equals("-") ? QuotedText.quote(text) : escape(text);
-  }
-
-  private static String escape(String text) {
-    String quoted = QuotedText.quote(text);
-    return quoted.substring(1, quoted.length() - 1);
+    return text.contains(" ") || text.equals("-") ? QuotedText.quote(text) : UserText.exact(text);
   }
 }

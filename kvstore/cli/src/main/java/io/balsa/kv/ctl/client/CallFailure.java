@@ -1,6 +1,7 @@
 package io.balsa.kv.ctl.client;
 
 import com.google.common.base.Throwables;
+import io.balsa.kv.model.UserText;
 import io.balsa.raft.transport.netty.tls.TlsFailures;
 import io.grpc.Status;
 import java.util.LinkedHashMap;
@@ -59,7 +60,7 @@ public final class CallFailure {
     }
     String description = status.getDescription();
     if (description != null && description.startsWith(NOT_CONNECTED)) {
-      return description;
+      return UserText.line(description);
     }
     String reason = reason(status);
     if (reason.endsWith("user name is empty")) {
@@ -100,7 +101,7 @@ public final class CallFailure {
       }
     }
     // gRPC appends the state of its connection in further lines.
-    return reason.lines().findFirst().orElse("")
+    return UserText.line(reason.lines().findFirst().orElse(""))
         + (reason.contains("trusted CAs") ? ": set --cacert to the certificate of this CA" : "");
   }
 }

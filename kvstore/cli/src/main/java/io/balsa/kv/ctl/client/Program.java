@@ -1,5 +1,6 @@
 package io.balsa.kv.ctl.client;
 
+import io.balsa.kv.model.UserText;
 import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.Model.CommandSpec;
@@ -29,7 +30,7 @@ public enum Program {
 
   /** Returns the line that reports a failure. */
   public String error(String message) {
-    return (isEtcdTool() ? "Error: " : "balsactl: ") + message;
+    return (isEtcdTool() ? "Error: " : "balsactl: ") + UserText.line(message);
   }
 
   @Override

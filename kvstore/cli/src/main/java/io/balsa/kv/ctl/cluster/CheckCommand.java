@@ -5,6 +5,7 @@ import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.StopSignal;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Printer;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.DefragmentRequest;
 import java.io.IOException;
@@ -158,7 +159,7 @@ public final class CheckCommand {
       throw new CtlException(
           CtlException.INVALID_INPUT,
           "there are keys that start with %s: delete them with 'balsactl del --prefix %s' first"
-              .formatted(prefix, prefix));
+              .formatted(prefix, UserText.shellWord(prefix)));
     }
   }
 

@@ -3,6 +3,7 @@ package io.balsa.kv.ctl.doctor;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.proto.admin.HealthReport;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -74,7 +75,7 @@ public final class DoctorCommand implements Callable<Integer> {
             .err()
             .println("\nWrote " + bundle.get() + ". Read its README.txt before you share it.");
         missing.forEach(
-            part -> client.err().println("Not collected: " + ReportText.printable(part)));
+            part -> client.err().println("Not collected: " + UserText.line(part)));
       }
       return switch (report.getSeverity()) {
         case OK -> 0;

@@ -3,6 +3,7 @@ package io.balsa.kv.ctl.doctor;
 import com.google.common.base.Throwables;
 import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.health.EndpointRules;
+import io.balsa.kv.model.UserText;
 import io.grpc.Status;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -82,6 +83,6 @@ record EndpointFailure(String url, String reason, String remedy) implements Endp
 
   @Override
   public String toString() {
-    return ReportText.printable(url + ": " + reason);
+    return UserText.line(url + ": " + reason);
   }
 }

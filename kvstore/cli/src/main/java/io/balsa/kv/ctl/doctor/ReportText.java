@@ -1,5 +1,6 @@
 package io.balsa.kv.ctl.doctor;
 
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.proto.admin.Finding;
 import io.balsa.kv.proto.admin.HealthReport;
 import java.util.List;
@@ -25,32 +26,25 @@ final class ReportText {
     if (!report.getRestriction().isEmpty()) {
       text.append("\n" + report.getRestriction() + "\n");
     }
-    return printable(text.toString());
+    return text.toString();
   }
 
   static String headline(HealthReport report) {
-    return report.getSeverity() + ": " + report.getSummary();
+    return report.getSeverity() + ": " + UserText.line(report.getSummary());
   }
 
   static String title(Finding finding) {
-    return "%s: %s [%s]".formatted(finding.getSeverity(), finding.getSummary(), finding.getCause());
+    return "%s: %s [%s]".formatted(finding.getSeverity(), UserText.line(finding.getSummary()), finding.getCause());
   }
 
   static String noReport(List<EndpointFailure> failures) {
     StringBuilder text = new StringBuilder("UNKNOWN: there is no report\n");
     failures.forEach(
         failure -> text.append("\n" + failure + "\n" + indented("Next: ", failure.remedy())));
-    return printable(text.toString());
-  }
-
-  /** Replaces control characters. Clients choose some of the names in a report, and must not control the terminal. */
-  static String printable(String text) {
-    return text.replace("\r\n", "\n").replaceAll("[\\p{Cc}&&[^\n]]", "?");
+    return text.toString();
   }
 
   private static String indented(String label, String text) {
-    return text.isEmpty()
-        ? ""
-        : INDENT + label + text.replace("\n", "\n" + INDENT + " ".repeat(label.length())) + "\n";
+    return text.isEmpty() ? "" : INDENT + label + UserText.line(text) + "\n";
   }
 }

@@ -3,6 +3,7 @@ package io.balsa.kv.ctl.doctor;
 import io.balsa.kv.ctl.output.Output;
 import io.balsa.kv.health.Words;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.proto.admin.Activity;
 import io.balsa.kv.proto.admin.ClusterStatusResponse;
 import io.balsa.kv.proto.admin.ElectionResult;
@@ -54,7 +55,7 @@ final class StatusScreen {
     out.print(time(nowMillis, zone) + "  ");
     health(out, status.getHealth());
     if (status.getMembersList().stream().noneMatch(MemberStatus::hasDetails)) {
-      return ReportText.printable(text.toString());
+      return text.toString();
     }
     List<List<String>> rows = new ArrayList<>();
     rows.add(COLUMNS);
@@ -84,7 +85,7 @@ final class StatusScreen {
                   election.getTerm()));
     }
     out.flush();
-    return ReportText.printable(text.toString());
+    return text.toString();
   }
 
   private static void health(PrintWriter out, HealthReport report) {
@@ -101,7 +102,7 @@ final class StatusScreen {
               + (more > 0 ? more + " more, and " : "")
               + "the next steps.");
     }
-    report.getUnknownList().forEach(unknown -> out.println("Unknown: " + unknown));
+    report.getUnknownList().forEach(unknown -> out.println("Unknown: " + UserText.line(unknown)));
     report.getRestriction().lines().forEach(out::println);
     out.println();
   }
@@ -226,6 +227,6 @@ final class StatusScreen {
   }
 
   private static String name(MemberStatus member) {
-    return MemberId.nameOf(member.getMember());
+    return UserText.line(MemberId.nameOf(member.getMember()));
   }
 }

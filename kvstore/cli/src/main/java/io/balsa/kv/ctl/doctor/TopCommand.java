@@ -6,6 +6,8 @@ import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.MessageJson;
 import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
+import io.balsa.kv.ctl.output.TextWriter;
+import io.balsa.kv.model.UserText;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.concurrent.Callable;
@@ -64,7 +66,7 @@ public final class TopCommand implements Callable<Integer> {
   private void follow(StatusQuery query, StatusQuery.Result first) throws InterruptedException {
     try (StopSignal stop = new StopSignal(() -> {})) {
       stop.expect();
-      client.out().print(START);
+      control(START);
       try {
         StatusQuery.Result result = first;
         while (true) {
@@ -75,8 +77,7 @@ public final class TopCommand implements Callable<Integer> {
           result = result.best().isPresent() ? query.askAgain(result.best().get()) : query.ask();
         }
       } finally {
-        client.out().print(END);
-        client.out().flush();
+        control(END);
       }
     }
   }
@@ -92,10 +93,12 @@ public final class TopCommand implements Callable<Integer> {
 
   /** Moves the cursor down instead of printing line feeds, which would scroll the findings out of a small window. */
   private void draw(String screen) {
-    client
-        .out()
-        .print(ESCAPE + "H" + screen.replace("\n", ESCAPE + "K\r" + ESCAPE + "B") + ESCAPE + "J");
-    client.out().flush();
+    String text = UserText.lines(screen).replace("\n", ESCAPE + "K\r" + ESCAPE + "B");
+    control(ESCAPE + "H" + text + ESCAPE + "J");
+  }
+
+  private void control(String sequences) {
+    TextWriter.unescaped(client.out()).append(sequences).flush();
   }
 
   /**

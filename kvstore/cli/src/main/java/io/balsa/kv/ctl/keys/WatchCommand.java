@@ -9,6 +9,7 @@ import io.balsa.kv.ctl.client.LineInput;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Printer;
 import io.balsa.kv.ctl.output.QuotedText;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.WatchResponse;
 import io.grpc.StatusRuntimeException;
@@ -168,7 +169,7 @@ public final class WatchCommand implements Callable<Integer> {
   private static String reason(WatchResponse response) {
     return response.getCompactRevision() > 0
         ? "the history before revision " + response.getCompactRevision() + " was compacted"
-        : response.getCancelReason();
+        : UserText.line(response.getCancelReason());
   }
 
   private static void execute(List<String> program, long revision, Event event)

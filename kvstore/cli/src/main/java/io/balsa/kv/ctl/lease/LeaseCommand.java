@@ -9,6 +9,7 @@ import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.MessageJson;
 import io.balsa.kv.ctl.output.Printer;
 import io.balsa.kv.ctl.output.Reply;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseKeepAliveResponse;
@@ -115,7 +116,7 @@ public final class LeaseCommand {
         lease.getKeysList().stream().map(ByteText::decode).collect(Collectors.joining(" "));
     return "lease %016x granted with TTL(%ds), remaining(%ds)"
             .formatted(lease.getID(), lease.getGrantedTTL(), lease.getTTL())
-        + (hasKeys ? ", attached keys([" + keys + "])" : "");
+        + (hasKeys ? ", attached keys([" + UserText.line(keys) + "])" : "");
   }
 
   @Command(name = "list", description = "Lists all leases.")

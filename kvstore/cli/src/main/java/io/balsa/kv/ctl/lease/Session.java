@@ -6,6 +6,7 @@ import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.StopSignal;
 import io.balsa.kv.ctl.keys.Replies;
 import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
 import io.grpc.Status;
@@ -27,7 +28,7 @@ final class Session implements AutoCloseable {
   }
 
   private void warn(String problem, Status reason) {
-    client.err().println(problem + ": " + reason.getDescription());
+    client.err().println(UserText.line(problem + ": " + reason.getDescription()));
   }
 
   /** Prints the key with which this session holds a lock or leads an election. */

@@ -60,7 +60,7 @@ public final class ByteText {
   }
 
   /** Returns whether a code point stands for a byte that isn't part of valid UTF-8. */
-  static boolean isEscaped(int codePoint) {
+  private static boolean isEscaped(int codePoint) {
     return codePoint >= ESCAPE + 0x80 && codePoint <= ESCAPE + 0xff;
   }
 

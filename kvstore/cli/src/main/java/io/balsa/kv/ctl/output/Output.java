@@ -5,6 +5,7 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import io.balsa.kv.model.UserText;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
@@ -63,7 +64,7 @@ public final class Output {
   }
 
   public static String json(Object value) {
-    return JSON.toJson(value);
+    return UserText.json(JSON.toJson(value));
   }
 
   /** Returns aligned columns, without a final line break. */
@@ -73,7 +74,8 @@ public final class Output {
     return text.toString().stripTrailing();
   }
 
-  public static void columns(PrintWriter out, List<List<String>> lines) {
+  public static void columns(PrintWriter out, List<List<String>> cells) {
+    List<List<String>> lines = escaped(cells);
     int columns = lines.stream().mapToInt(List::size).max().orElse(0);
     int[] widths = new int[columns];
     for (List<String> line : lines) {
@@ -88,6 +90,10 @@ public final class Output {
       }
       out.println(text.toString().stripTrailing());
     }
+  }
+
+  static List<List<String>> escaped(List<List<String>> rows) {
+    return rows.stream().map(row -> row.stream().map(UserText::line).toList()).toList();
   }
 
   /** Formats a size as etcdctl does. */

@@ -1,6 +1,7 @@
 package io.balsa.kv.ctl.output;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.model.UserText;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.function.Consumer;
@@ -37,6 +38,7 @@ public final class Printer {
 
   public void print(Reply reply) {
     write(
+        TextWriter.unescaped(out),
         switch (format) {
           case simple -> reply.appendTo(new SimpleText(isHex)).toString();
           case fields -> reply.appendTo(new FieldText(isHex)).toString();
@@ -62,9 +64,9 @@ public final class Printer {
         });
   }
 
-  /** Returns a key as it is printed in the format "simple". */
+  /** Returns a key on one line, for people. */
   public String text(ByteString key) {
-    return isHex ? SimpleText.HEX.formatHex(key.toByteArray()) : ByteText.decode(key);
+    return isHex ? SimpleText.HEX.formatHex(key.toByteArray()) : UserText.exact(ByteText.decode(key));
   }
 
   /** Returns a value on one line, shortened to about 80 characters. */
@@ -77,13 +79,17 @@ public final class Printer {
 
   /** Prints a line of text, whichever output format is chosen. */
   public void line(String line) {
-    write(line + "\n");
+    write(UserText.line(line) + "\n");
   }
 
   private void write(String text) {
+    write(out, text);
+  }
+
+  private void write(PrintWriter writer, String text) {
     synchronized (out) {
-      out.print(text);
-      out.flush();
+      writer.print(text);
+      writer.flush();
     }
   }
 

@@ -1,11 +1,11 @@
 package io.balsa.kv.ctl.output;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.model.UserText;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -30,39 +30,7 @@ public final class QuotedText {
   }
 
   public static String quote(String text) {
-    StringBuilder quoted = new StringBuilder("\"");
-    text.codePoints().forEach(c -> append(quoted, c));
-    return quoted.append('"').toString();
-  }
-
-  private static void append(StringBuilder quoted, int c) {
-    int letter = c == '\'' ? -1 : MEANINGS.indexOf(c);
-    if (letter >= 0) {
-      quoted.append('\\').append(LETTERS.charAt(letter));
-    } else if (ByteText.isEscaped(c)) {
-      quoted.append(String.format(Locale.ROOT, "\\x%02x", c & 0xff));
-    } else if (c < ' ' || c == 0x7f) {
-      quoted.append(String.format(Locale.ROOT, "\\x%02x", c));
-    } else if (isPrintable(c)) {
-      quoted.appendCodePoint(c);
-    } else {
-      quoted.append(String.format(Locale.ROOT, c <= 0xffff ? "\\u%04x" : "\\U%08x", c));
-    }
-  }
-
-  private static boolean isPrintable(int c) {
-    return switch (Character.getType(c)) {
-      case Character.CONTROL,
-          Character.FORMAT,
-          Character.SURROGATE,
-          Character.PRIVATE_USE,
-          Character.UNASSIGNED,
-          Character.LINE_SEPARATOR,
-          Character.PARAGRAPH_SEPARATOR ->
-          false;
-      case Character.SPACE_SEPARATOR -> c == ' ';
-      default -> true;
-    };
+    return '"' + UserText.exact(text) + '"';
   }
 
   /** Splits a line into words, which may be in single or double quotes. */

@@ -27,7 +27,7 @@ public final class Reply {
   }
 
   public Reply line(String line) {
-    return simple(text -> text.line(line));
+    return simple(text -> text.lines(line));
   }
 
   public Reply simple(Consumer<SimpleText> content) {

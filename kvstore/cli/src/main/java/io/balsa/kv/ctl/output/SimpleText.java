@@ -1,6 +1,7 @@
 package io.balsa.kv.ctl.output;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.proto.KeyValue;
 import java.util.HexFormat;
 
@@ -16,11 +17,17 @@ public final class SimpleText {
   }
 
   public void line(String line) {
-    text.append(line).append('\n');
+    text.append(UserText.line(line)).append('\n');
   }
 
+  /** Appends a text that may have several lines. */
+  public void lines(String lines) {
+    text.append(UserText.lines(lines)).append('\n');
+  }
+
+  /** Appends a key or a value unchanged, because scripts read it as they do from etcdctl. */
   public void line(ByteString bytes) {
-    line(isHex ? HEX.formatHex(bytes.toByteArray()) : ByteText.decode(bytes));
+    text.append(isHex ? HEX.formatHex(bytes.toByteArray()) : ByteText.decode(bytes)).append('\n');
   }
 
   public void keyValue(KeyValue kv) {

@@ -12,6 +12,9 @@ import java.util.stream.IntStream;
  * @param header the names of the columns
  */
 public record TextTable(List<String> header, List<List<String>> rows) {
+  public TextTable {
+    rows = Output.escaped(rows);
+  }
 
   /** Returns the rows without borders, as in the format "simple". */
   public String simple() {

@@ -5,6 +5,7 @@ import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
@@ -164,7 +165,7 @@ public record RegistryDiscovery(RegistrySettings settings, String token)
         "--discovery-token: the registry has no valid size for the cluster "
             + token
             + ". Set it first, for example: etcdctl put "
-            + key("/_config/size").toStringUtf8()
+            + UserText.shellWord(key("/_config/size").toStringUtf8())
             + " 3");
   }
 

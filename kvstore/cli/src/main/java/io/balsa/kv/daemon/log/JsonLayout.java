@@ -7,6 +7,7 @@ import ch.qos.logback.core.LayoutBase;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonObject;
+import io.balsa.kv.model.UserText;
 import io.balsa.raft.spi.NodeLog;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -37,7 +38,7 @@ final class JsonLayout extends LayoutBase<ILoggingEvent> {
     } else if (has(event, NodeLog.clusterIdMismatch())) {
       line.addProperty("error", "cluster ID mismatch");
     }
-    return gson.toJson(line) + "\n";
+    return UserText.json(gson.toJson(line)) + "\n";
   }
 
   private static String level(ILoggingEvent event) {

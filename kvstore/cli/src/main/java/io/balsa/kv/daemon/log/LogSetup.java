@@ -3,7 +3,6 @@ package io.balsa.kv.daemon.log;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.PatternLayout;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ConfiguratorRank;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -45,8 +44,6 @@ import org.slf4j.MarkerFactory;
 public final class LogSetup extends ContextAwareBase implements Configurator {
   private static final String LEVEL = "balsa.log.level";
   private static final String OWN_FILE = "logback.configurationFile";
-  private static final String PATTERN =
-      "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{0}: %msg%n%ex";
 
   private static volatile @Nullable LogSettings chosen;
 
@@ -160,14 +157,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
   }
 
   private static Layout<ILoggingEvent> layout(Format format, LoggerContext context) {
-    if (format == Format.JSON) {
-      return new JsonLayout();
-    }
-    PatternLayout layout = new PatternLayout();
-    layout.setContext(context);
-    layout.setPattern(PATTERN);
-    layout.start();
-    return layout;
+    return format == Format.JSON ? new JsonLayout() : new TextLayout(context);
   }
 
   private static FileAppender<String> growing(Path file) {

@@ -5,6 +5,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.AppenderBase;
+import io.balsa.kv.model.UserText;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Queue;
@@ -87,7 +88,7 @@ public final class RecentLog extends AppenderBase<ILoggingEvent> {
 
   private static String message(ILoggingEvent event) {
     String text =
-        KEY.matcher(String.valueOf(event.getFormattedMessage())).replaceAll("key (omitted)");
+        KEY.matcher(UserText.line(String.valueOf(event.getFormattedMessage()))).replaceAll("key (omitted)");
     // Truncate long messages between words, because the credentials in half a URL wouldn't be
     // recognized for redaction.
     return text.length() <= MESSAGE_CHARS_MAX

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
 
 final class LogSetupTest {
@@ -49,6 +51,18 @@ final class LogSetupTest {
   private void configure(Format format, Optional<Rotation> rotation) {
     LogSetup.configure(
         context, new LogSettings("info", format, List.of(), List.of(file), rotation));
+  }
+
+  @ParameterizedTest
+  @EnumSource(Format.class)
+  void nameInAMessageCannotForgeAnEvent(Format format) throws Exception {
+    configure(format, Optional.empty());
+    String name = "eve\n2026-03-01 ERROR forged\r\033[2J\u009b" + (char) 0x202e;
+    log.warn("user {} is refused", name, new IOException(name));
+    context.stop();
+    String text = Files.readString(file);
+    assertThat(text).contains("eve\\n2026").doesNotContainPattern("[\\p{C}&&[^\\n\\t]]");
+    assertThat(text.lines().skip(1)).allMatch(line -> line.startsWith(" "));
   }
 
   @Test
