@@ -2,6 +2,7 @@ package io.balsa.kv.ctl;
 
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Output;
+import io.balsa.kv.model.UserText;
 import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
@@ -110,7 +111,7 @@ final class LogDumpCommand implements Callable<Integer> {
           entry.term(),
           text.type(),
           entry.payload().size(),
-          text.details());
+          UserText.line(text.details()));
     }
   }
 }

@@ -242,6 +242,41 @@ final class UndoTest {
   }
 
   @Test
+  void namesStayTextInThePreviewAndElsewhereExceptInTheDataOfGet() {
+    String name = "/x\nforged\033[1m\u009b" + (char) 0x202e;
+    String endpoint = "--endpoints=" + cluster.clientUrls();
+    String lease = ctl(0, "lease grant 600").out().split(" ", -1)[1];
+    ctl(0, "put /first value");
+    for (List<String> setUp :
+        List.of(
+            List.of("put", name, "value", "--lease=" + lease),
+            List.of("user", "add", name, "--no-password"),
+            List.of("role", "add", "team"),
+            List.of("role", "grant-permission", "team", "read", name),
+            List.of("quota", "set", name, "1MiB"),
+            List.of("limit", "set", name, "5"))) {
+      String[] arguments = Stream.concat(Stream.of(endpoint), setUp.stream()).toArray(String[]::new);
+      assertThat(Ctl.run(arguments).exitCode()).as("%s", setUp).isZero();
+    }
+    for (String command :
+        List.of(
+            "user list",
+            "user list -w json",
+            "role get team",
+            "quota list",
+            "limit list",
+            "lease timetolive --keys " + lease,
+            "undo --prefix=/ --to=1 --dry-run")) {
+      assertThat(ctl(0, command).out())
+          .as(command)
+          .contains("/x\\nforged")
+          .doesNotContainPattern("[\\p{C}&&[^\\n\\t]]");
+    }
+    assertThat(Ctl.run(endpoint, "limit", "remove", name + "2").err()).hasLineCount(1);
+    assertThat(ctl(0, "get /x --prefix").out()).isEqualTo(name + "\nvalue\n");
+  }
+
+  @Test
   void compactedValuesComeOnlyFromTheClustersOwnArchive() {
     String from = " --from=" + archive.toUri();
     cluster.await(() -> Ctl.run("backup", "status", from.strip()).exitCode() == 0);

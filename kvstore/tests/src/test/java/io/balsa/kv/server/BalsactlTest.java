@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.ctl.BalsaCtl;
 import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.ctl.output.QuotedText;
 import io.balsa.kv.testkit.cluster.Cluster;
@@ -14,10 +15,10 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -207,37 +208,37 @@ final class BalsactlTest {
   }
 
   @Test
-  void namesStayTextExceptInTheDataOfGet() {
-    String name = "/x\nforged\033[1m\u009b" + (char) 0x202e;
-    String lease = ctl("lease grant 600").out().split(" ", -1)[1];
-    ctl("put /first value");
-    for (List<String> setUp :
-        List.of(
-            List.of("put", name, "value", "--lease=" + lease),
-            List.of("user", "add", name, "--no-password"),
-            List.of("role", "add", "team"),
-            List.of("role", "grant-permission", "team", "read", name),
-            List.of("quota", "set", name, "1MiB"),
-            List.of("limit", "set", name, "5"))) {
-      String[] arguments = Stream.concat(Stream.of(endpoint()), setUp.stream()).toArray(String[]::new);
-      assertThat(Ctl.run(arguments).exitCode()).as("%s", setUp).isZero();
+  void lockOutlastsASignalUntilItsProgramEnds(@TempDir Path dir) throws Exception {
+    Path running = dir.resolve("running");
+    Process holder =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                BalsaCtl.class.getName(),
+                endpoint(),
+                "--command-timeout=30s",
+                "lock",
+                "held",
+                "--",
+                "sh",
+                "-c",
+                "touch $0; while [ -e $0 ]; do sleep 0.1; done; exit 7",
+                running.toString())
+            .redirectError(ProcessBuilder.Redirect.DISCARD)
+            .start();
+    try {
+      cluster.await(() -> Files.exists(running));
+      assertThat(holder.toHandle().destroy()).isTrue();
+      assertThat(holder.waitFor(Duration.ofMillis(500))).isFalse();
+      assertThat(ctl("get held/ --prefix").out()).isNotEmpty();
+      Files.delete(running);
+      assertThat(holder.waitFor()).isEqualTo(7);
+      assertThat(ctl("get held/ --prefix").out()).isEmpty();
+    } finally {
+      holder.destroyForcibly();
     }
-    for (String command :
-        List.of(
-            "user list",
-            "user list -w json",
-            "role get team",
-            "quota list",
-            "limit list",
-            "lease timetolive --keys " + lease,
-            "undo --prefix=/ --to=1 --dry-run")) {
-      assertThat(ctl(command).out())
-          .as(command)
-          .contains("/x\\nforged")
-          .doesNotContainPattern("[\\p{C}&&[^\\n\\t]]");
-    }
-    assertThat(Ctl.run(endpoint(), "limit", "remove", name + "2").err()).hasLineCount(1);
-    assertThat(ctl("get /x --prefix").out()).isEqualTo(name + "\nvalue\n");
   }
 
   @Test
