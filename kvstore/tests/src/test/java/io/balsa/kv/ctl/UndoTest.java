@@ -287,7 +287,7 @@ final class UndoTest {
     assertThat(contents()).isEqualTo("/a=old");
 
     ctl(0, "compaction " + put("bad", "/a"));
-    List<String> arguments = List.of((undo + " --endpoints=" + cluster.clientUrls()).split(" ", -1));
+    List<String> arguments = List.of((undo + " --on-conflict=overwrite --endpoints=" + cluster.clientUrls()).split(" ", -1));
     Map<String, String> member = Map.of("ETCD_BALSA_BACKUP_URL", archive.toUri().toString());
     assertThat(Ctl.run(InputStream.nullInputStream(), member, arguments).exitCode()).isZero();
     assertThat(contents()).isEqualTo("/a=old");

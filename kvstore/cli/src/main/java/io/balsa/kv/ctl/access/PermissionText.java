@@ -37,12 +37,17 @@ final class PermissionText {
         .filter(permission ->
             permission.getPermType() == type
                 || permission.getPermType() == Permission.Type.READWRITE)
-        .map(permission -> "\n\t" + UserText.line(range(permission)))
+        .map(permission -> "\n\t" + range(permission))
         .collect(Collectors.joining());
   }
 
+  /** The lowest key, which begins the range of all keys, stays a zero byte as in etcdctl. */
+  private static String text(ByteString key) {
+    return key.equals(KeySpan.ZERO) ? "\0" : UserText.line(ByteText.decode(key));
+  }
+
   private static String range(Permission permission) {
-    String key = ByteText.decode(permission.getKey());
+    String key = text(permission.getKey());
     ByteString end = permission.getRangeEnd();
     if (end.isEmpty()) {
       return key;
@@ -53,7 +58,7 @@ final class PermissionText {
             : "";
     return "["
         + key
-        + (end.equals(KeySpan.ZERO) ? ", <open ended>" : ", " + ByteText.decode(end) + ")")
+        + (end.equals(KeySpan.ZERO) ? ", <open ended>" : ", " + text(end) + ")")
         + prefix;
   }
 }

@@ -66,7 +66,7 @@ public final class RoleCommand {
     var response =
         client.store().auth().roleGet(AuthRoleGetRequest.newBuilder().setRole(role).build());
     return Reply.of(response, response.getHeader())
-        .simple(text -> text.lines(PermissionText.of(role, response.getPermList())))
+        .simple(text -> text.escaped(PermissionText.of(role, response.getPermList())))
         .fields(text ->
             response
                 .getPermList()

@@ -1,6 +1,7 @@
 package io.balsa.kv.ctl.output;
 
 import com.google.protobuf.Message;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.proto.ResponseHeader;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -27,7 +28,7 @@ public final class Reply {
   }
 
   public Reply line(String line) {
-    return simple(text -> text.lines(line));
+    return simple(text -> text.escaped(UserText.lines(line)));
   }
 
   public Reply simple(Consumer<SimpleText> content) {

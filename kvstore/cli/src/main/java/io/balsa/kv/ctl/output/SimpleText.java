@@ -20,9 +20,9 @@ public final class SimpleText {
     text.append(UserText.line(line)).append('\n');
   }
 
-  /** Appends a text that may have several lines. */
-  public void lines(String lines) {
-    text.append(UserText.lines(lines)).append('\n');
+  /** Appends one or more lines, in which the caller has escaped all names. */
+  public void escaped(String lines) {
+    text.append(lines).append('\n');
   }
 
   /** Appends a key or a value unchanged, because scripts read it as they do from etcdctl. */

@@ -88,8 +88,8 @@ final class StatusScreenTest {
             from n2  unknown  -        unknown
             from n3  unknown  unknown  -
 
-            CLIENT   READS/S  WRITES/S  READ       WRITTEN     REJECTED/S
-            app?[2J  0        900       0 bytes/s  1953 KiB/s  0
+            CLIENT      READS/S  WRITES/S  READ       WRITTEN     REJECTED/S
+            app\\x1b[2J  0        900       0 bytes/s  1953 KiB/s  0
 
             PREFIX  READS/S  WRITES/S  READ       WRITTEN    REJECTED/S
             /jobs/  0.3      0         0 bytes/s  0 bytes/s  0
