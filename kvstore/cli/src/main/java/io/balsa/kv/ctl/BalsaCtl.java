@@ -112,7 +112,8 @@ public final class BalsaCtl implements Invocation.Source {
     Invocation invocation = new Invocation(in, environment);
     int exitCode = FAILED;
     try (invocation) {
-      exitCode = execute(invocation, new TextWriter(out), new TextWriter(err), ArgumentOrder.of(args));
+      exitCode =
+          execute(invocation, new TextWriter(out), new TextWriter(err), ArgumentOrder.of(args));
     } finally {
       invocation.endWith(exitCode);
     }

@@ -54,9 +54,7 @@ final class MemberJoinCommand implements Callable<Integer> {
   private static final Duration UNSTABLE_MAX = Duration.ofSeconds(30);
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
-  @Option(
-      names = "--name",
-      description = "Name of the member.")
+  @Option(names = "--name", description = "Name of the member.")
   private String name = "";
 
   @Option(
@@ -65,10 +63,7 @@ final class MemberJoinCommand implements Callable<Integer> {
       description = "URLs at which the other members reach this member.")
   private String peerUrls = "";
 
-  @Option(
-      names = "--data-dir",
-      paramLabel = "DIR",
-      description = "Data directory of the member.")
+  @Option(names = "--data-dir", paramLabel = "DIR", description = "Data directory of the member.")
   private String dataDir = "";
 
   @Mixin private Endpoint endpoint = new Endpoint();
@@ -170,7 +165,10 @@ final class MemberJoinCommand implements Callable<Integer> {
     byName.put(name, ownUrls);
     for (Member member : members) {
       if (!sorted(member.getPeerURLsList()).equals(sorted(ownUrls))) {
-        boolean isUsable = member.getName().matches("[^,=]+") && UserText.line(member.getName()).equals(member.getName()) && !byName.containsKey(member.getName());
+        boolean isUsable =
+            member.getName().matches("[^,=]+")
+                && UserText.line(member.getName()).equals(member.getName())
+                && !byName.containsKey(member.getName());
         byName.put(
             isUsable ? member.getName() : new MemberId(member.getID()).toString(),
             member.getPeerURLsList());

@@ -259,7 +259,9 @@ public final class BalsaMain {
   private static int explain(int exitCode, RuntimeException e) {
     LogSetup.flush();
     runBounded(
-        "balsa-exit", () -> System.err.println(UserText.line("balsa: " + e.getMessage())), PRINT_MILLIS_MAX);
+        "balsa-exit",
+        () -> System.err.println(UserText.line("balsa: " + e.getMessage())),
+        PRINT_MILLIS_MAX);
     return exitCode;
   }
 

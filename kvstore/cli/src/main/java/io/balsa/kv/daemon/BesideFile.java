@@ -47,8 +47,7 @@ final class BesideFile {
       SortedMap<String, Setting> beside,
       boolean isEtcd,
       Consumer<String> warnings) {
-    BesideFile rules =
-        new BesideFile(Flags.of(file), Flags.of(beside), isEtcd);
+    BesideFile rules = new BesideFile(Flags.of(file), Flags.of(beside), isEtcd);
     SortedMap<String, Setting> merged = new TreeMap<>(file);
     List<String> ignored = new ArrayList<>();
     beside.forEach((name, setting) -> {
@@ -64,7 +63,8 @@ final class BesideFile {
             throw new UsageException(
                 rules.isInFile(name)
                     ? "%s contradicts %s: remove one of them".formatted(shown, sourceIn(file, name))
-                    : shown + " can't stand beside --config-file: move it into the file, or remove it");
+                    : shown
+                        + " can't stand beside --config-file: move it into the file, or remove it");
       }
     });
     if (!ignored.isEmpty()) {

@@ -24,7 +24,10 @@ import java.util.function.Supplier;
 public final class DaemonFeatures implements ProgramFeatures {
   @Override
   public SortedMap<String, Flags.Setting> readConfigFile(
-      Path file, SortedMap<String, Flags.Setting> beside, boolean isEtcd, Consumer<String> warnings) {
+      Path file,
+      SortedMap<String, Flags.Setting> beside,
+      boolean isEtcd,
+      Consumer<String> warnings) {
     SortedMap<String, Flags.Setting> inFile = new TreeMap<>();
     ConfigFile.read(file, warnings).forEach((flag, setting) -> inFile.put(flag.name(), setting));
     return BesideFile.merge(inFile, beside, isEtcd, warnings);

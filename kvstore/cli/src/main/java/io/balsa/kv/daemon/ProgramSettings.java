@@ -32,9 +32,10 @@ public final class ProgramSettings {
   public static Flags load(List<String> args, Map<String, String> environment) {
     Flags flags = Flags.parse(args, new TreeMap<>(environment));
     if (FlagTable.COMMANDS.stream().noneMatch(flags::isOn)) {
-      new TreeSet<>(environment.keySet()).stream()
-          .filter(variable -> variable.startsWith(OWN) || isUnknownToEtcd(variable))
-          .forEach(variable -> rejectMisspelled(variable, environment, flags));
+      new TreeSet<>(environment.keySet())
+          .stream()
+              .filter(variable -> variable.startsWith(OWN) || isUnknownToEtcd(variable))
+              .forEach(variable -> rejectMisspelled(variable, environment, flags));
     }
     return flags;
   }
@@ -106,8 +107,7 @@ public final class ProgramSettings {
     }
     String a = one.substring(first);
     String b = other.substring(first);
-    boolean isSwap =
-        a.length() > 1 && b.equals("" + a.charAt(1) + a.charAt(0) + a.substring(2));
+    boolean isSwap = a.length() > 1 && b.equals("" + a.charAt(1) + a.charAt(0) + a.substring(2));
     return isSwap || tail(a).equals(tail(b)) || tail(a).equals(b) || a.equals(tail(b));
   }
 

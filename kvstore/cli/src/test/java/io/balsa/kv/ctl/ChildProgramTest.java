@@ -49,7 +49,8 @@ final class ChildProgramTest {
     String text = ByteText.decode(bytes);
     Path file = dir.resolve("out");
     String script = "[ \"$1\" = \"$KEY\" ] && printf %s \"$KEY\" >\"$0\"";
-    var _ = ChildProgram.run(List.of("sh", "-c", script, file.toString(), text), Map.of("KEY", text));
+    var _ =
+        ChildProgram.run(List.of("sh", "-c", script, file.toString(), text), Map.of("KEY", text));
     assertThat(file).hasBinaryContent(bytes);
   }
 

@@ -284,7 +284,8 @@ final class ConfigFileTest {
   @ValueSource(strings = {"7", "604800", "6.048e+05", "6m", "500us", "7d"})
   void retentionNeedsAClearUnit(String retention) {
     String content = "balsa-backup-url: off\nbalsa-backup-retention: " + retention;
-    assertThatThrownBy(() -> ServerConfig.of(flags(content))).hasMessageContaining("168h for a week");
+    assertThatThrownBy(() -> ServerConfig.of(flags(content)))
+        .hasMessageContaining("168h for a week");
   }
 
   @Test

@@ -254,6 +254,11 @@ final class MemberLocation {
                 + " If the member has moved, and its original never runs again, add --balsa-moved-from=%2$s and list the present URLs of all members in --initial-cluster."
                 + " If this is a copy for a separate cluster, add --force-new-cluster, or run 'balsactl snapshot restore %1$s --data-dir NEW_DIR'."
                 + " No member outside --initial-cluster was contacted")
-            .formatted(UserText.shellWord(directory.path()), before.urls(), now, self.name(), self.clusterId()));
+            .formatted(
+                UserText.shellWord(directory.path()),
+                before.urls(),
+                now,
+                self.name(),
+                self.clusterId()));
   }
 }

@@ -132,7 +132,8 @@ final class SelfRepair {
       throw new StartupException(
           ("the data of this member is damaged (%s), and it can't be repaired automatically: %s. For details, run"
                   + " 'balsactl log verify %s'. If the files were only moved and are back, start once with --balsa-self-repair=false. %s")
-              .formatted(damage, e.getMessage(), UserText.shellWord(config.dataDir()), lastResort()),
+              .formatted(
+                  damage, e.getMessage(), UserText.shellWord(config.dataDir()), lastResort()),
           e);
     }
   }

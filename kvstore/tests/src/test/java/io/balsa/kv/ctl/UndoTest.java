@@ -255,7 +255,8 @@ final class UndoTest {
             List.of("role", "grant-permission", "team", "read", name),
             List.of("quota", "set", name, "1MiB"),
             List.of("limit", "set", name, "5"))) {
-      String[] arguments = Stream.concat(Stream.of(endpoint), setUp.stream()).toArray(String[]::new);
+      String[] arguments =
+          Stream.concat(Stream.of(endpoint), setUp.stream()).toArray(String[]::new);
       assertThat(Ctl.run(arguments).exitCode()).as("%s", setUp).isZero();
     }
     for (String command :
@@ -287,7 +288,9 @@ final class UndoTest {
     assertThat(contents()).isEqualTo("/a=old");
 
     ctl(0, "compaction " + put("bad", "/a"));
-    List<String> arguments = List.of((undo + " --on-conflict=overwrite --endpoints=" + cluster.clientUrls()).split(" ", -1));
+    List<String> arguments =
+        List.of(
+            (undo + " --on-conflict=overwrite --endpoints=" + cluster.clientUrls()).split(" ", -1));
     Map<String, String> member = Map.of("ETCD_BALSA_BACKUP_URL", archive.toUri().toString());
     assertThat(Ctl.run(InputStream.nullInputStream(), member, arguments).exitCode()).isZero();
     assertThat(contents()).isEqualTo("/a=old");

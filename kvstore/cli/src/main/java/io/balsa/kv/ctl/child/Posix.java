@@ -80,7 +80,8 @@ final class Posix {
       check(name, call("posix_spawnattr_setsigmask", attributes, structure()));
       check(name, call("posix_spawnattr_setflags", attributes, SPAWN_SETSIGMASK));
       check(
-          name, call("posix_spawn_file_actions_addopen", actions, 0, text("/dev/null"), O_RDONLY, 0));
+          name,
+          call("posix_spawn_file_actions_addopen", actions, 0, text("/dev/null"), O_RDONLY, 0));
       for (int descriptor : descriptorsToClose) {
         check(name, call("posix_spawn_file_actions_addclose", actions, descriptor));
       }
@@ -149,7 +150,9 @@ final class Posix {
     all.addAll(Arrays.asList(arguments));
     try {
       return (int)
-          FUNCTIONS.computeIfAbsent(function, name -> link(name, arguments)).invokeWithArguments(all);
+          FUNCTIONS
+              .computeIfAbsent(function, name -> link(name, arguments))
+              .invokeWithArguments(all);
     } catch (Throwable e) {
       Throwables.throwIfUnchecked(e);
       throw new IllegalStateException("can't call " + function, e);

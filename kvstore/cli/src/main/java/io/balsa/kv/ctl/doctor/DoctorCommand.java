@@ -74,8 +74,7 @@ public final class DoctorCommand implements Callable<Integer> {
         client
             .err()
             .println("\nWrote " + bundle.get() + ". Read its README.txt before you share it.");
-        missing.forEach(
-            part -> client.err().println("Not collected: " + UserText.line(part)));
+        missing.forEach(part -> client.err().println("Not collected: " + UserText.line(part)));
       }
       return switch (report.getSeverity()) {
         case OK -> 0;

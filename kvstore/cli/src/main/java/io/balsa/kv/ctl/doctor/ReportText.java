@@ -34,7 +34,8 @@ final class ReportText {
   }
 
   static String title(Finding finding) {
-    return "%s: %s [%s]".formatted(finding.getSeverity(), UserText.line(finding.getSummary()), finding.getCause());
+    return "%s: %s [%s]"
+        .formatted(finding.getSeverity(), UserText.line(finding.getSummary()), finding.getCause());
   }
 
   static String noReport(List<EndpointFailure> failures) {

@@ -21,7 +21,14 @@ public final class OptionsCommand implements Callable<Integer> {
     for (OptionSpec option : CommandSpec.forAnnotatedObject(new Client()).options()) {
       visible.addOption(OptionSpec.builder(option).hidden(false).build());
     }
-    command.commandLine().getOut().print(new CommandLine(visible).setColorScheme(command.commandLine().getColorScheme()).getHelp().optionList());
+    command
+        .commandLine()
+        .getOut()
+        .print(
+            new CommandLine(visible)
+                .setColorScheme(command.commandLine().getColorScheme())
+                .getHelp()
+                .optionList());
     command
         .commandLine()
         .getOut()

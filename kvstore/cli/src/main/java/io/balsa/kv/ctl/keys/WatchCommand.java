@@ -172,8 +172,7 @@ public final class WatchCommand implements Callable<Integer> {
         : UserText.line(response.getCancelReason());
   }
 
-  private static void execute(List<String> program, long revision, Event event)
-      throws IOException {
+  private static void execute(List<String> program, long revision, Event event) throws IOException {
     Map<String, String> variables = ChildProgram.environment();
     variables.put("ETCD_WATCH_REVISION", Long.toString(revision));
     variables.put("ETCD_WATCH_EVENT_TYPE", QuotedText.quote(event.getType().name()));

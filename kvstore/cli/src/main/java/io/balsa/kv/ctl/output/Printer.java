@@ -66,7 +66,9 @@ public final class Printer {
 
   /** Returns a key on one line, for people. */
   public String text(ByteString key) {
-    return isHex ? SimpleText.HEX.formatHex(key.toByteArray()) : UserText.exact(ByteText.decode(key));
+    return isHex
+        ? SimpleText.HEX.formatHex(key.toByteArray())
+        : UserText.exact(ByteText.decode(key));
   }
 
   /** Returns a value on one line, shortened to about 80 characters. */

@@ -43,7 +43,8 @@ sealed interface KeysAt {
             ? moment.revision()
             : store.admin().revisionAt(time.build()).getRevision();
     // Fail now if the revision is compacted, while the caller can still turn to the archive.
-    var probe = RangeRequest.newBuilder().setKey(span.key()).setRevision(revision).setCountOnly(true);
+    var probe =
+        RangeRequest.newBuilder().setKey(span.key()).setRevision(revision).setCountOnly(true);
     var _ = store.kv().range(probe.build());
     return new InHistory(store, revision);
   }
@@ -106,7 +107,8 @@ sealed interface KeysAt {
               Stream.iterate(
                       page(span.range()),
                       page -> !page.isEmpty(),
-                      page -> page(span.range().setKey(page.getLast().getKey().concat(KeySpan.ZERO))))
+                      page ->
+                          page(span.range().setKey(page.getLast().getKey().concat(KeySpan.ZERO))))
                   .iterator();
       return Iterables.concat(pages);
     }

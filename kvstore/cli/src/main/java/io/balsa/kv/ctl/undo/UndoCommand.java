@@ -77,7 +77,8 @@ public final class UndoCommand implements Callable<Integer> {
   @Option(
       names = "--kubernetes-namespace",
       paramLabel = "NAME",
-      description = "Only this namespace and its objects, below --prefix (/registry/). If its deletion had begun at --to, goes back to before that.")
+      description =
+          "Only this namespace and its objects, below --prefix (/registry/). If its deletion had begun at --to, goes back to before that.")
   private Optional<String> namespace = Optional.empty();
 
   @Option(

@@ -88,7 +88,8 @@ public final class RecentLog extends AppenderBase<ILoggingEvent> {
 
   private static String message(ILoggingEvent event) {
     String text =
-        KEY.matcher(UserText.line(String.valueOf(event.getFormattedMessage()))).replaceAll("key (omitted)");
+        KEY.matcher(UserText.line(String.valueOf(event.getFormattedMessage())))
+            .replaceAll("key (omitted)");
     // Truncate long messages between words, because the credentials in half a URL wouldn't be
     // recognized for redaction.
     return text.length() <= MESSAGE_CHARS_MAX

@@ -21,7 +21,10 @@ public interface ProgramFeatures {
    * @param isEtcd whether the program was called by the name {@code etcd}
    */
   SortedMap<String, Flags.Setting> readConfigFile(
-      Path file, SortedMap<String, Flags.Setting> beside, boolean isEtcd, Consumer<String> warnings);
+      Path file,
+      SortedMap<String, Flags.Setting> beside,
+      boolean isEtcd,
+      Consumer<String> warnings);
 
   ClusterDiscovery discovery(Flags flags);
 

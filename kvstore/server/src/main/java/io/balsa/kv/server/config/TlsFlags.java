@@ -81,7 +81,8 @@ public record TlsFlags(
           "--%1$sclient-cert-auth also needs --%1$strusted-ca-file, the CA certificates that verify the other side"
               .formatted(prefix));
     }
-    // etcd's own lists of names have no effect without a certificate, but installers set them anyway.
+    // etcd's own lists of names have no effect without a certificate, but installers set them
+    // anyway.
     String restriction = names.isEmpty() ? hostsFlag : namesFlag;
     if (!flags.isDefault(restriction)
         && (certificate.isPresent() ? trustedCa.isEmpty() : FlagTable.get(restriction).isOwn())) {

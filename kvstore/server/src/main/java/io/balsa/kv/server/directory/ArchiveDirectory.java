@@ -47,7 +47,8 @@ public final class ArchiveDirectory implements ObjectStore {
             hasExisted
                 ? "the directory %s has vanished: mount its volume. If the archive is lost, create the directory, and run 'balsactl backup claim'"
                     .formatted(root)
-                : "the directory %s is missing: mount its volume, or create it".formatted(existing));
+                : "the directory %s is missing: mount its volume, or create it"
+                    .formatted(existing));
       }
     }
     requireMounted(existing.toRealPath());
