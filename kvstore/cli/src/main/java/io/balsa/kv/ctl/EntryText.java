@@ -2,6 +2,7 @@ package io.balsa.kv.ctl;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import io.balsa.kv.auth.TokenEnd;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.Stamp;
 import io.balsa.kv.model.UnknownCommandException;
@@ -93,7 +94,9 @@ record EntryText(String type, String details) {
               .emittingSingleLine(true)
               .printToString(command.getSetLimit())
               .strip();
-      case TOKEN_ISSUE -> command.getTokenIssue().getUser();
+      case TOKEN_ISSUE ->
+          command.getTokenIssue().getUser()
+              + (TokenEnd.of(command.getTokenIssue()).isPresent() ? " logs out" : "");
       case SPACE_REPORT ->
           Long.toHexString(command.getSpaceReport().getMemberId())
               + (command.getSpaceReport().getFull() ? " is out of space" : " has space");

@@ -1,6 +1,7 @@
 package io.balsa.kv.auth;
 
 import io.balsa.kv.call.Handlers;
+import io.balsa.kv.call.LongCalls;
 import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.command.TokenIssue;
 import io.balsa.kv.request.ClusterMemory;
@@ -16,6 +17,7 @@ public final class AuthFeature implements Feature {
   private final Tokens tokens;
   private final UserAuthenticator authenticator;
   private final AuthService service;
+  private final LongCalls longCalls;
 
   public AuthFeature(
       MemberContext context,
@@ -36,14 +38,32 @@ public final class AuthFeature implements Feature {
             state,
             tokens,
             passwords,
+            new FailedLogins(context.runtime()::nanoTime),
             new UserLimit(state::auth, smallest::userBytesMax, context.router()::readBarrier));
+    this.longCalls = new LongCalls(context.timers());
     state.addListener(
         new ApplyListener() {
           @Override
           public void onTokenIssued(TokenIssue token) {
-            tokens.onIssued(token);
+            TokenEnd.of(token).ifPresentOrElse(end -> onLogout(end), () -> tokens.onIssued(token));
+          }
+
+          @Override
+          public void onAuthChanged() {
+            longCalls.onAuthChanged();
+          }
+
+          @Override
+          public void onRestored() {
+            tokens.onRestored();
+            longCalls.onAuthChanged();
           }
         });
+  }
+
+  private void onLogout(TokenEnd end) {
+    tokens.onEnded(end);
+    longCalls.onLogout(token -> tokens.digest(token).equals(end.digest()));
   }
 
   private static Tokens tokens(MemberContext context, AuthConfig config, MemoryPlan plan) {
@@ -51,6 +71,7 @@ public final class AuthFeature implements Feature {
       return new JwtTokens(
           config.jwt().get(),
           () -> Instant.ofEpochMilli(context.runtime().currentTimeMillis()),
+ context.runtime()::secureRandom,
           plan.bytes(MemoryPlan.Part.TOKENS));
     }
     return new SimpleTokens(
@@ -65,6 +86,10 @@ public final class AuthFeature implements Feature {
 
   public UserAuthenticator authenticator() {
     return authenticator;
+  }
+
+  public LongCalls longCalls() {
+    return longCalls;
   }
 
   @Override

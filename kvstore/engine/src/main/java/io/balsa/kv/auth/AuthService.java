@@ -35,6 +35,7 @@ import io.balsa.kv.proto.AuthenticateResponse;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.Role;
 import io.balsa.kv.proto.User;
+import io.balsa.kv.proto.admin.LogOutRequest;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.KvCommand;
@@ -51,6 +52,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Auth service of the etcd v3 API. Changes are proposed to the Raft log, which contains only hashes of passwords.
@@ -63,6 +66,7 @@ final class AuthService {
   private final KvStateMachine state;
   private final Tokens tokens;
   private final Passwords passwords;
+  private final FailedLogins failures;
   private final UserLimit limit;
 
   AuthService(
@@ -70,7 +74,9 @@ final class AuthService {
       KvStateMachine state,
       Tokens tokens,
       Passwords passwords,
-      UserLimit limit) {
+      FailedLogins failures,
+ UserLimit limit) {
+ this.failures = failures;
     this.limit = limit;
     this.router = router;
     this.state = state;
@@ -80,6 +86,7 @@ final class AuthService {
 
   void serve(Handlers handlers) {
     handlers.unary(Rpc.AUTHENTICATE, this::authenticate);
+    handlers.unary(Rpc.LOG_OUT, this::logOut);
     handlers.unary(Rpc.AUTH_STATUS, this::authStatus);
     handlers.unary(
         Rpc.AUTH_ENABLE, change(AuthEnableRequest.class, KvCommand.Builder::setAuthEnable));
@@ -120,7 +127,7 @@ final class AuthService {
             token -> AuthenticateResponse.newBuilder().setHeader(header()).setToken(token).build());
   }
 
-  /** Takes as long for an unknown user as for a wrong password, to hide which users exist. */
+  /** Answers for an unknown user, or one without a password, as for a wrong password, to hide which users exist. */
   private CompletableFuture<Caller> verifyPassword(
       AuthenticateRequest request, AuthState auth, Call call) {
     if (!auth.enabled()) {
@@ -131,20 +138,40 @@ final class AuthService {
     // keep the request in memory.
     ByteString name = user == null ? ByteString.EMPTY : user.getName();
     long revision = auth.revision();
-    if (user != null && user.getOptions().getNoPassword()) {
-      throw KvError.NO_PASSWORD_USER.exception();
-    }
+    var attempt = FailedLogins.Attempt.of(call.client(), request.getName(), request.getPassword());
+    BooleanSupplier beforeCheck =
+        () -> {
+          failures.admit(attempt);
+          return call.isClosed();
+        };
     CompletableFuture<Boolean> matches =
-        user == null || user.getPassword().isEmpty()
-            ? passwords.matchesUnknownUser(call.client(), request.getPassword(), call::isClosed)
+        user == null || user.getOptions().getNoPassword() || user.getPassword().isEmpty()
+            ? passwords.matchesUnknownUser(call.client(), request.getPassword(), beforeCheck)
             : passwords.matches(
-                call.client(), request.getPassword(), user.getPassword(), call::isClosed);
-    return matches.thenApply(matched -> {
-      if (!matched) {
-        throw KvError.AUTH_FAILED.exception();
-      }
-      return Caller.newBuilder().setUserBytes(name).setAuthRevision(revision).build();
-    });
+                call.client(), request.getPassword(), user.getPassword(), beforeCheck);
+    return matches.thenCompose(matched ->
+        matched
+            ? CompletableFuture.completedFuture(
+                Caller.newBuilder().setUserBytes(name).setAuthRevision(revision).build())
+            : refuse(attempt, name.isEmpty() ? null : name));
+  }
+
+  private CompletableFuture<Caller> refuse(
+      FailedLogins.Attempt attempt, @Nullable ByteString existingUser) {
+    CompletableFuture<Caller> refusal =
+        CompletableFuture.failedFuture(KvError.AUTH_FAILED.exception());
+    return failures.add(attempt, existingUser)
+        ? router.pause(FailedLogins.DELAY).thenCompose(passed -> refusal)
+        : refusal;
+  }
+
+  private CompletableFuture<Done> logOut(LogOutRequest request, Call call) {
+    String token = call.credentials().token();
+    Caller caller = call.caller();
+    if (token == null || caller == null) {
+      return CompletableFuture.completedFuture(new Done(header()));
+    }
+    return propose(KvCommand.newBuilder().setTokenIssue(tokens.end(token).toCommand(caller)));
   }
 
   /** Requires no token, because clients call this method to find out whether they must authenticate. */

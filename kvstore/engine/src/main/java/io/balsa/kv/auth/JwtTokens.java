@@ -1,5 +1,6 @@
 package io.balsa.kv.auth;
 
+import com.google.protobuf.ByteString;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jwt.JWTClaimsSet;
@@ -7,6 +8,8 @@ import com.nimbusds.jwt.SignedJWT;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.rpc.LimitException;
 import io.balsa.kv.state.auth.AuthState;
 import java.text.ParseException;
 import java.time.Instant;
@@ -16,6 +19,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,14 +32,17 @@ public final class JwtTokens implements Tokens {
    * authentication is disabled. Changes of permissions needn't invalidate tokens, because every call is checked against
    * the current roles.
    *
+   * A random id makes each token unique, so that a logout ends no other login. A member remembers a logout in memory,
+   * until the token expires.
+   *
    * Verified tokens are cached until they expire, because checking a signature takes longer than most calls.
    */
   private static final Logger log = LoggerFactory.getLogger(JwtTokens.class);
   private static final String USER = "username";
   private static final String REVISION = "revision";
 
-  /** The heap size of a cached token without its text and its user. */
-  private static final int ENTRY_BYTES = 200;
+  /** The heap size of a cached token without its text and its user. A logout takes less. */
+  private static final int ENTRY_BYTES = 272;
 
   private final JwtConfig config;
   private final InstantSource clock;
@@ -43,9 +51,15 @@ public final class JwtTokens implements Tokens {
   private final AtomicLong cachedBytes = new AtomicLong();
   private final long cacheBytesMax;
 
-  private record Verified(Caller caller, Instant expiresAt) {}
+  private final Supplier<RandomGenerator> random;
 
-  public JwtTokens(JwtConfig config, InstantSource clock, long cacheBytesMax) {
+  /** The expiry of each token that was logged out, by its digest. */
+  private final Map<ByteString, Long> ended = new ConcurrentHashMap<>();
+
+  private record Verified(Caller caller, Instant expiresAt, ByteString digest) {}
+
+  public JwtTokens(JwtConfig config, InstantSource clock, Supplier<RandomGenerator> random, long cacheBytesMax) {
+    this.random = random;
     this.cacheBytesMax = cacheBytesMax;
     this.config = config;
     this.clock = clock;
@@ -59,7 +73,8 @@ public final class JwtTokens implements Tokens {
     }
     JWTClaimsSet claims =
         new JWTClaimsSet.Builder()
-            .claim(USER, caller.getUser())
+            .jwtID(Long.toHexString(random.get().nextLong()))
+.claim(USER, caller.getUser())
             .claim(REVISION, caller.getAuthRevision())
             .expirationTime(Date.from(clock.instant().plus(config.ttl())))
             .build();
@@ -74,7 +89,7 @@ public final class JwtTokens implements Tokens {
 
   @Override
   public Caller resolve(String token, AuthState auth) {
-    Caller caller = verify(token);
+    Caller caller = verify(token).caller();
     if (auth.user(caller.getUser()).isEmpty()) {
       throw KvError.INVALID_AUTH_TOKEN.exception();
     }
@@ -89,14 +104,42 @@ public final class JwtTokens implements Tokens {
     try {
       // As in etcd, AuthEnable doesn't raise the revision. Tokens are only issued after it, so a
       // token of the current revision can still be ahead of this member.
-      long revision = verify(token).getAuthRevision();
+      long revision = verify(token).caller().getAuthRevision();
       return revision > auth.revision() || (revision == auth.revision() && !auth.enabled());
     } catch (KvException e) {
       return false;
     }
   }
 
-  private Caller verify(String token) {
+  /** Leaves out the signature, because several signatures can be valid for one token. */
+  @Override
+  public ByteString digest(String token) {
+    String parsed = token.trim(); // As SignedJWT.parse does.
+    return Digests.sha256(parsed.substring(0, Math.max(0, parsed.lastIndexOf('.'))));
+  }
+
+  @Override
+  public TokenEnd end(String token) {
+    forgetExpired();
+    if ((long) ended.size() * ENTRY_BYTES >= cacheBytesMax) {
+      throw new LimitException(Reason.TOO_MANY_TOKENS);
+    }
+    Verified valid = verify(token);
+    return new TokenEnd(valid.digest(), valid.expiresAt().toEpochMilli());
+  }
+
+  @Override
+  public void onEnded(TokenEnd end) {
+    forgetExpired();
+    ended.put(end.digest(), end.expiresMillis());
+  }
+
+  private void forgetExpired() {
+    long now = clock.millis();
+    ended.values().removeIf(expiresMillis -> expiresMillis <= now);
+  }
+
+  private Verified verify(String token) {
     Verified cached = verified.get(token);
     if (cached == null) {
       cached = readAndVerify(token);
@@ -107,11 +150,11 @@ public final class JwtTokens implements Tokens {
       }
       verified.put(token, cached);
     }
-    if (!clock.instant().isBefore(cached.expiresAt())) {
+    if (!clock.instant().isBefore(cached.expiresAt()) || ended.containsKey(cached.digest())) {
       verified.remove(token);
       throw KvError.INVALID_AUTH_TOKEN.exception();
     }
-    return cached.caller();
+    return cached;
   }
 
   private Verified readAndVerify(String token) {
@@ -129,7 +172,7 @@ public final class JwtTokens implements Tokens {
           && expiresAt != null) {
         return new Verified(
             Caller.newBuilder().setUser(user).setAuthRevision(revision).build(),
-            expiresAt.toInstant());
+            expiresAt.toInstant(), digest(token));
       }
     } catch (ParseException | JOSEException e) {
       log.debug("rejected an invalid token", e);

@@ -99,7 +99,7 @@ public final class Passwords {
    * Compares a password with a hash.
    *
    * @param isAbandoned whether the client has cancelled its call. The future then fails with REQUEST_CANCELED, so that
-   *     clients that gave up don't delay the others
+   *     clients that gave up don't delay the others. Called directly before the comparison; if it throws, the future fails
    */
   public CompletableFuture<Boolean> matches(
       ClientId client, String password, ByteString hash, BooleanSupplier isAbandoned) {

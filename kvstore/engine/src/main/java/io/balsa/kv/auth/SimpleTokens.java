@@ -11,9 +11,6 @@ import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.state.auth.AuthState;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -34,7 +31,7 @@ final class SimpleTokens implements Tokens {
    *   memory  digest -> session           the sessions of all tokens
    *
    * A member rejects an unknown token only after it has applied the log up to the token's index. A member that installs
-   * a snapshot never learns of the tokens that were issued before the snapshot, so clients with these tokens must
+   * a snapshot has missed logins and logouts, so it knows no token from before the snapshot, and the clients must
    * authenticate again. Neither the log nor a snapshot contains a usable token.
    *
    * Each member removes a session if no client has used the session on that member within the TTL. If the sessions exceed
@@ -172,8 +169,7 @@ final class SimpleTokens implements Tokens {
   }
 
   private Session session(String token, AuthState auth) {
-    int dot = token.indexOf('.');
-    ByteString digest = digest(dot < 0 ? token : token.substring(0, dot));
+    ByteString digest = digest(token);
     Session session = sessions.get(digest);
     long now = nanoClock.getAsLong();
     if (session == null) {
@@ -196,12 +192,20 @@ final class SimpleTokens implements Tokens {
     }
   }
 
-  private static ByteString digest(String secret) {
-    try {
-      MessageDigest sha = MessageDigest.getInstance("SHA-256");
-      return ByteString.copyFrom(sha.digest(secret.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every Java has SHA-256", e);
-    }
+  @Override
+  public ByteString digest(String token) {
+    int dot = token.indexOf('.');
+    return Digests.sha256(dot < 0 ? token : token.substring(0, dot));
+  }
+
+  @Override
+  public void onEnded(TokenEnd end) {
+    sessions.remove(end.digest());
+  }
+
+  @Override
+  public void onRestored() {
+    sessions.clear();
+    usedBytes = 0;
   }
 }

@@ -29,8 +29,7 @@ public record UserAuthenticator(
     SharedRounds<Void> briefBarriers,
     boolean certificateUsers)
     implements Authenticator, WatchAuthorizer {
-  /** The auth revision of a caller whose authentication never becomes outdated: no change of a user is later than this revision. */
-  private static final long ANY_AUTH_REVISION = Long.MAX_VALUE;
+  
 
   private static final Duration BRIEF_ROUND = Duration.ofMillis(500);
 
@@ -66,7 +65,7 @@ public record UserAuthenticator(
   public @Nullable Caller certificateUser(Credentials credentials) {
     String commonName = credentials.certificateUser();
     return certificateUsers && commonName != null && credentials.token() == null
-        ? Caller.newBuilder().setUser(commonName).setAuthRevision(ANY_AUTH_REVISION).build()
+        ? Caller.newBuilder().setUser(commonName).setAuthRevision(AuthState.ANY_REVISION).build()
         : null;
   }
 

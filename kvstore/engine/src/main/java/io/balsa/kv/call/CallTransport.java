@@ -17,6 +17,11 @@ public interface CallTransport {
   /** Whether authentication is enabled, but no call on this call's connection has had a user yet. */
   boolean isAnonymous();
 
+  /** Whether the client port requires a certificate, but the client has come through another listener without one. */
+  default boolean lacksCertificate() {
+    return false;
+  }
+
   /** Reports that this call has a user, so that its connection is no longer anonymous. */
   default void onUser() {}
 

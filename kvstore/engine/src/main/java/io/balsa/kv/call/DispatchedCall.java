@@ -15,6 +15,7 @@ import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.LimitException;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.rpc.ResponseMemory;
+import io.balsa.kv.state.auth.AuthState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -67,6 +68,9 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   private volatile boolean checksLargeInput;
   private volatile boolean hasLargeInput;
 
+  /** Whether the single request has stopped waiting for a permission that this member may not know yet. */
+  private volatile boolean isAdmitted;
+
   /** Written while holding the lock, which also serializes the responses. */
   private volatile boolean isClosed;
 
@@ -117,6 +121,31 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   /** Makes this call count towards the user's load and limits. Grants no permission. */
   void chargeTo(Caller user) {
     client = new ClientId(user.getUser(), transport.connection().peer().host());
+  }
+
+  void onAdmitted() {
+    isAdmitted = true;
+  }
+
+  /** Throws if the client lacks the certificate that the client port requires, and no login can stand in for it. */
+  void requireProtection(AuthState now) {
+    if (transport.lacksCertificate() && !now.enabled() && access.kind() != Access.Kind.OPEN) {
+      throw new CallException(
+          Code.PERMISSION_DENIED,
+          "etcdserver: this member requires a client certificate; without one, this URL serves"
+              + " only users who have logged in, but authentication is disabled");
+    }
+  }
+
+  /** Fails the call if its client may no longer receive its responses. */
+  void checkAccess() {
+    run(() -> {
+      requireProtection(dispatcher.auth().state());
+      Message single = request;
+      if (isAdmitted && single != null) {
+        dispatcher.authorize(this, single);
+      }
+    });
   }
 
   /** Runs a step when a future has completed. Fails the call if either fails. */
@@ -342,6 +371,9 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   public void send(Object response) {
     if (!rpc.isUnary() && rpc.isBlockable()) {
       run(() -> dispatcher.rateLimit().admit(client, false));
+    }
+    if (transport.lacksCertificate() && rpc.isLong()) {
+      checkAccess();
     }
     if (access.kind() == Access.Kind.READ) {
       run(() -> dispatcher.authorize(this, Objects.requireNonNull(request)));

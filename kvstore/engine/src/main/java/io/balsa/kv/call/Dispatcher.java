@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
  *   each request    size, memory for decoding (may wait), user, permission in a stream of requests, rate limit
  *   half-close      user again and permission (may wait), before the handler receives a single request
  *   each response   permission, for reads; in a stream, whether the client is blocked
+ *   change of users permission, for long calls
  * </pre>
  *
  * <p>No permission is decided at the headers, because a client can keep a call open for any time (decision 35). A read
@@ -37,7 +38,8 @@ public record Dispatcher(
     LeaderRequirement leader,
     CancelledCalls cancelled,
     Authenticator auth,
-    RateLimit rateLimit,
+ LongCalls longCalls,
+ RateLimit rateLimit,
     LoadMeter load,
     ClientMemory memory,
     RequestLimit requestLimit,
@@ -92,6 +94,9 @@ public record Dispatcher(
 
   private void open(DispatchedCall call) {
     boolean needsUser = call.access().kind() != Access.Kind.OPEN;
+    if (needsUser && call.rpc().isLong()) {
+      longCalls.add(call);
+    }
     Optional<CompletableFuture<Void>> barrier =
         needsUser ? auth.catchUp(call.credentials()) : Optional.empty();
     if (barrier.isPresent()) {
@@ -149,6 +154,7 @@ public record Dispatcher(
         call,
         () -> call.access().forecast().accept(permissions(call), request),
         () -> {
+          call.onAdmitted();
           authorize(call, request);
           handlers.run(request, call);
         });
@@ -157,6 +163,7 @@ public record Dispatcher(
   /** Identifies the caller by the current users and roles. Returns whether the request needs a user, and throws if it then has none. */
   private boolean identify(DispatchedCall call, Message request) {
     AuthState now = auth.state();
+    call.requireProtection(now);
     if (!now.enabled() || !call.access().needsUser(request, call.credentials())) {
       // Name the certificate's user anyway, because another member may have enabled authentication
       // already.

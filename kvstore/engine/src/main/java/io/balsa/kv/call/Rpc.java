@@ -106,6 +106,7 @@ public enum Rpc {
   LOG_LEVEL("balsa.kv.Admin/LogLevel", ROOT, "balsa/log-level", MAINTENANCE, LOCAL),
   CLAIM_BACKUP("balsa.kv.Admin/ClaimBackup", ROOT, "balsa/claim-backup"),
   FINALIZE_UPGRADE("balsa.kv.Admin/FinalizeUpgrade", ROOT, "balsa/finalize-upgrade"),
+  LOG_OUT("balsa.kv.Admin/LogOut", DEFERRED, "balsa/logout"),
 
   FOLLOW("balsa.kv.Standby/Follow", ROOT, ""),
 
@@ -193,6 +194,11 @@ public enum Rpc {
 
   public boolean isUnary() {
     return !has(STREAM) && !has(BIDI);
+  }
+
+  /** Whether a call can stay open for any time after its request. */
+  boolean isLong() {
+    return !isUnary() || this == LOCK || this == CAMPAIGN;
   }
 
   /** Whether a blocked client is refused. It can still log in and administer the cluster, so no limit locks an operator out. */

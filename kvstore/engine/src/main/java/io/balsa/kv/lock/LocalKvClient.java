@@ -18,6 +18,7 @@ import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
+import io.balsa.kv.state.auth.AuthState;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -55,6 +56,18 @@ final class LocalKvClient {
   /** Returns a client for the user of a call. The client can be used on any thread. */
   LocalKvClient forCaller(Call call) {
     return new LocalKvClient(parts, call.command().build());
+  }
+
+  /**
+   * Returns a client that takes back what the call has done, even if its user's password has changed since. The user could otherwise
+   * log in again and renew the lease of an abandoned key, which would block the lock.
+   */
+  LocalKvClient forCleanup() {
+    KvCommand.Builder command = origin.toBuilder();
+    if (command.hasCaller()) {
+      command.getCallerBuilder().setAuthRevision(AuthState.ANY_REVISION);
+    }
+    return new LocalKvClient(parts, command.build());
   }
 
   CompletableFuture<TxnResponse> txn(TxnRequest request) {

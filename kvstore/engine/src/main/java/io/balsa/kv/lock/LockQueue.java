@@ -94,7 +94,7 @@ record LockQueue(LocalKvClient kv, ByteString name) {
     if (releasesIfLast) {
       ifLast.addSuccess(delete(claim.getKey()));
     }
-    return kv.txn(KvCommand.newBuilder().setTxn(ifLast).setTicketClaim(claim));
+    return kv.forCleanup().txn(KvCommand.newBuilder().setTxn(ifLast).setTicketClaim(claim));
   }
 
   /** Removes a ticket from the queue by deleting its key. Has no effect if the ticket no longer exists. */

@@ -36,6 +36,8 @@ public final class ClientRejections {
         "Their clients must log in again: let clients reuse their tokens, or increase BALSA_HEAP"),
     TOO_MANY_LOGINS(
         "Too many passwords wait to be checked: let clients reuse their tokens, or add processors"),
+    FAILED_LOGINS(
+        "Too many logins from this address have failed: correct the client's password, or stop the client"),
     TOO_MANY_WRITES(
         "Too many writes wait to be committed or applied: check the members' disks, write less at once, or increase BALSA_HEAP"),
     TOO_MANY_READS(

@@ -30,7 +30,10 @@ public interface ApplyListener {
   /** Called when a lease is revoked or has expired. {@link #onApplied} reports the deletion of its keys. */
   default void onLeaseRevoked(long id) {}
 
-  /** Called when a token is issued, and again if its log entry is replayed after a restart. */
+  /** Called when users or roles have changed, or authentication was enabled or disabled. */
+  default void onAuthChanged() {}
+
+  /** Called when a token is issued or ended, and again if its log entry is replayed after a restart. */
   default void onTokenIssued(TokenIssue token) {}
 
   /** Called last, if a batch has set a rate limit or a quota. */

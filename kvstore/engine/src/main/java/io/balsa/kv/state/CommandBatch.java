@@ -544,6 +544,7 @@ final class CommandBatch {
     rows.effects().add(Effect.AUTH, newState.revision(), newState.enabled() ? 1 : 0);
     AuthTable.store(rows, auth, newState);
     auth = newState;
+    notifications.add(ApplyListener::onAuthChanged);
   }
 
   private void raise(Alarm alarm) {

@@ -102,6 +102,12 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
     inbox.applied(revisions, revision);
   }
 
+  /** Wakes the hub, which cancels the forbidden watches even if no key changes. */
+  @Override
+  public void onAuthChanged() {
+    inbox.wake();
+  }
+
   @Override
   public void onRestored() {
     inbox.applied(List.of(), source.currentRevision());

@@ -154,6 +154,25 @@ final class SimpleTokensTest {
   }
 
   @Test
+  void logoutIsHarmlessForAMemberThatTakesItForALogin() {
+    String token = issue();
+    TokenIssue logout = tokens.end(token).toCommand(tokens.resolve(token, state.auth()));
+
+    other.onIssued(logout);
+
+    assertInvalid(() -> other.resolve(token, state.auth()));
+    assertThat(TokenEnd.of(logout)).contains(tokens.end(token));
+    assertThat(TokenEnd.of(issuedTokens.get(0))).isEmpty();
+  }
+
+  @Test
+  void snapshotEndsTheTokensBecauseItMayHideALogout() {
+    String token = issue();
+    tokens.onRestored();
+    assertInvalid(() -> tokens.resolve(token, state.auth()));
+  }
+
+  @Test
   void resolvedCallerHasCurrentAuthRevision() {
     String token = issue();
     apply(AuthCommandBuilders.roleAdd("r").setCaller(caller("root", state.auth().revision())));

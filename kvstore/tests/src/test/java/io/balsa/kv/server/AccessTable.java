@@ -81,7 +81,7 @@ final class AccessTable {
         Needs.PERMISSION,
         named,
         "RoleAdd RoleGet RoleDelete RoleGrantPermission RoleRevokePermission");
-    rows("balsa.kv.Admin", Needs.USER, none, "ClusterStatus RevisionAt");
+    rows("balsa.kv.Admin", Needs.USER, none, "ClusterStatus RevisionAt LogOut");
     rows(
         "balsa.kv.Admin",
         Needs.PERMISSION,

@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import static io.balsa.kv.server.AccessTable.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
@@ -21,10 +22,13 @@ import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.proto.admin.AdminGrpc;
+import io.balsa.kv.proto.admin.LogOutRequest;
 import io.balsa.kv.proto.election.CampaignRequest;
 import io.balsa.kv.proto.election.LeaderKey;
 import io.balsa.kv.proto.election.LeaderResponse;
 import io.balsa.kv.proto.election.ResignRequest;
+import io.balsa.kv.proto.lock.LockRequest;
 import io.balsa.kv.server.AccessTable.Needs;
 import io.balsa.kv.server.AccessTable.Row;
 import io.balsa.kv.testkit.cluster.Cluster;
@@ -59,6 +63,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Calls that were opened while their client had access, and are continued after it has lost the access. */
 @Timeout(120)
@@ -83,7 +88,8 @@ final class AccessTableTest {
     USER_DELETED,
     PASSWORD_CHANGED,
     ROLE_REVOKED,
-    TOKEN_EXPIRED;
+ LOGGED_OUT,
+ TOKEN_EXPIRED;
 
     boolean affects(Needs needs) {
       return switch (needs) {
@@ -105,10 +111,16 @@ final class AccessTableTest {
 
   private String token = "";
 
-  private void start(int members, Loss loss) throws Exception {
+  private String jwt(String ttl) throws Exception {
     Path key = Files.writeString(dir.resolve("key"), "k".repeat(32));
-    String tokens =
-        loss == Loss.TOKEN_EXPIRED ? "jwt,sign-method=HS256,ttl=4s,priv-key=" + key : "simple";
+    return "jwt,sign-method=HS256,ttl=" + ttl + ",priv-key=" + key;
+  }
+
+  private void start(int members, Loss loss) throws Exception {
+    start(members, loss, loss == Loss.TOKEN_EXPIRED ? jwt("4s") : "simple");
+  }
+
+  private void start(int members, Loss loss, String tokens) throws Exception {
     cluster = TestClusters.start(dir, members, "--auth-token=" + tokens);
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(0).clientPort())
@@ -153,6 +165,8 @@ final class AccessTableTest {
                       .setPassword("new")
                       .build());
       case ROLE_REVOKED -> root().revokeRole("admin", "root");
+      case LOGGED_OUT ->
+          AdminGrpc.newBlockingStub(client.channel()).logOut(LogOutRequest.getDefaultInstance());
       case TOKEN_EXPIRED -> cluster.await(this::isTokenRejected);
     }
   }
@@ -240,10 +254,53 @@ final class AccessTableTest {
   }
 
   @ParameterizedTest
-  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "TOKEN_EXPIRED")
+  @ValueSource(booleans = {false, true})
+  void logoutEndsOnlyItsTokenWithItsStreamsOnAllMembers(boolean isJwt) throws Exception {
+    start(2, Loss.LOGGED_OUT, isJwt ? jwt("5m") : "simple");
+    AuthClient otherLogin = anonymous.as("admin");
+    RawCall otherWatch = new RawCall(otherLogin, WATCH).send(CREATE_WATCH);
+    assertThat(otherWatch.next(WATCH_RESPONSE).getCanceled()).isFalse();
+    RawCall watch = openWatch();
+
+    AuthClient elsewhere = new AuthClient(cluster.member(1).server().channel()).withToken(token);
+    AdminGrpc.newBlockingStub(elsewhere.channel()).logOut(LogOutRequest.getDefaultInstance());
+    put(otherLogin, KEY, KEY);
+
+    assertRefused(watch.next());
+    assertThat(otherWatch.next(WATCH_RESPONSE).getEventsCount()).isEqualTo(1);
+    for (AuthClient ended : List.of(client, elsewhere)) {
+      assertThatThrownBy(() -> put(ended, KEY, KEY)).hasMessageMatching(REFUSAL);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PASSWORD_CHANGED", "LOGGED_OUT"})
+  void waiterLeavesTheQueueWithoutAnotherWrite(Loss loss) throws Exception {
+    start(1, loss);
+    AuthClient root = root();
+    LockRequest request = LockRequest.newBuilder().setName(KEY).build();
+    root.locks().lock(request);
+    RawCall watch = openWatch();
+    RawCall lock = new RawCall(client, "v3lockpb.Lock/Lock").send(request).halfClose();
+    RangeRequest queue =
+        RangeRequest.newBuilder().setKey(KEY).setRangeEnd(ByteString.copyFromUtf8("z")).build();
+    cluster.await(() -> root.kv().range(queue).getCount() == 2);
+
+    lose(loss);
+
+    assertRefused(lock.next());
+    assertThat(loss == Loss.LOGGED_OUT ? watch.next() : watch.next(WATCH_RESPONSE))
+        .asString()
+        .matches(REFUSAL);
+    cluster.await(() -> root.kv().range(queue).getCount() == 1);
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = {"TOKEN_EXPIRED", "LOGGED_OUT"})
   void openWatchIsCancelled(Loss loss) throws Exception {
     start(1, loss);
     RawCall watch = openWatch();
+
     lose(loss);
     put(root(), KEY, KEY);
     WatchResponse next = watch.next(WATCH_RESPONSE);

@@ -55,6 +55,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -270,6 +271,18 @@ final class AuthTest {
   }
 
   @Test
+  void repeatedFailuresAreAnsweredLateWhetherOrNotTheUserExists() {
+    enableAuth();
+    for (String user : List.of("ada", "eve")) {
+      assertFails(() -> anonymous().logIn(user, "wrong"), KvError.AUTH_FAILED);
+      long start = System.nanoTime();
+      assertFails(() -> anonymous().logIn(user, "wrong"), KvError.AUTH_FAILED);
+      assertThat(System.nanoTime() - start).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(900));
+    }
+    assertThat(anonymous().logIn("ada", "pw-ada")).isNotEmpty();
+  }
+
+  @Test
   void passwordChangeWithoutPlainTextNeverSetsTheEmptyPassword() {
     AuthClient root = enableAuth();
     var change = AuthUserChangePasswordRequest.newBuilder().setName("ada");
@@ -363,7 +376,7 @@ final class AuthTest {
                 .setName("cert")
                 .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
                 .build());
-    assertFails(() -> anonymous().logIn("cert", ""), KvError.NO_PASSWORD_USER);
+    assertFails(() -> anonymous().logIn("cert", ""), KvError.AUTH_FAILED);
   }
 
   @Test

@@ -37,6 +37,9 @@ public final class AuthState {
           .setRangeEnd(ByteString.copyFrom(new byte[] {0}))
           .build();
 
+  /** The auth revision of a caller whose authentication never becomes outdated: no change of a user is later than this revision. */
+  public static final long ANY_REVISION = Long.MAX_VALUE;
+
   public static final AuthState INITIAL =
       new AuthState(
           AuthSettings.newBuilder().setRevision(1).build(), new TreeMap<>(), new TreeMap<>());

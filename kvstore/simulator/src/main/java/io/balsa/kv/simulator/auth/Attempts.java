@@ -62,7 +62,8 @@ final class Attempts {
               !rpc.has(Rpc.Trait.STATELESS)
                   && rpc != Rpc.CLAIM_BACKUP // It would end the archive's timeline.
                   && rpc != Rpc.FINALIZE_UPGRADE // The workload of upgrades decides when.
-                  && rpc != Rpc.AUTHENTICATE
+                  && rpc != Rpc.LOG_OUT // Visitors share their tokens.
+ && rpc != Rpc.AUTHENTICATE
                   && rpc != Rpc.AUTH_STATUS)
           .toList();
   private static final List<Rpc> FREQUENT =

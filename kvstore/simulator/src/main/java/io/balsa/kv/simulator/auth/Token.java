@@ -40,6 +40,11 @@ final class Token {
       onUse(process);
     }
 
+    /** A snapshot may stand for a logout, so the member forgets the token. */
+    void onRestored(MemberProcess process) {
+      startNanos.remove(process);
+    }
+
     private void onUse(MemberProcess process) {
       usedNanos.put(process, process.runtime().nanoTime());
     }

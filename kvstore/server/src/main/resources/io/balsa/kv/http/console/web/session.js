@@ -12,7 +12,15 @@ export async function logIn(name, password) {
   sessionStorage.setItem(NAME, name);
 }
 
+/** Without a reason, the user has asked for it, and the token is also ended on all members. */
 export function logOut(reason = '') {
+  if (reason === '' && hasToken()) {
+    call('balsa/logout').catch((failure) => {
+      if (!failure.needsLogin && !hasToken()) {
+        update({ login: { reason: 'The cluster hasn’t confirmed the logout. Your token may stay valid until it expires.' } });
+      }
+    });
+  }
   setToken(null);
   sessionStorage.removeItem(NAME);
   update({ user: null, login: { reason }, status: null });
