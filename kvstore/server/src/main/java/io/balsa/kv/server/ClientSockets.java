@@ -49,7 +49,7 @@ final class ClientSockets {
       if (listener.urls.stream().anyMatch(MemberUrls::isTls)) {
         ReloadingTls contexts = tls.orElseThrow();
         boolean hasHttp = !listener.urls.stream().allMatch(MemberUrls::isTls);
-        listener.socket.useTls(new ListenerTls(contexts::server, hasHttp));
+        listener.socket.useTls(new ListenerTls(contexts, hasHttp));
       }
     }
     return listeners.stream().map(Listener::socket).toList();

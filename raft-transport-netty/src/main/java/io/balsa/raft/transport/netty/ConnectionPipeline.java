@@ -23,7 +23,7 @@ final class ConnectionPipeline {
     return new ChannelInitializer<Channel>() {
       @Override
       protected void initChannel(Channel channel) {
-        encryption.newHandler(channel.alloc()).ifPresent(channel.pipeline()::addLast);
+        encryption.newHandlers(channel.alloc()).forEach(channel.pipeline()::addLast);
         FrameDecoder frames = new FrameDecoder(Handshake.BODY_BYTES_MAX);
         channel.pipeline().addLast(frames, handler.apply(frames));
       }

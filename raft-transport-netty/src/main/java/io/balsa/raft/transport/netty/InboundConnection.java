@@ -5,6 +5,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.NodeLog;
 import io.balsa.raft.transport.netty.Handshake.Caller;
+import io.balsa.raft.transport.netty.tls.CertificateWatch;
 import io.balsa.raft.transport.netty.tls.PeerCertificate;
 import io.balsa.raft.transport.netty.tls.TlsFailures;
 import io.balsa.raft.transport.netty.wire.Frame;
@@ -179,6 +180,8 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     } else {
       answer.setProtocolVersion(Handshake.versionOf(hello));
       ConnectionPipeline.prepareForClient(channel, frames, false);
+      Optional.ofNullable(channel.pipeline().get(CertificateWatch.class))
+          .ifPresent(CertificateWatch::endAtExpiry);
       InboundClient client = new InboundClient(channel, acceptor.clients());
       frames.admitBodies(client::admit);
       context.pipeline().addBefore(context.name(), null, client);

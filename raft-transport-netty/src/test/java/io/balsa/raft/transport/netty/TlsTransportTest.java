@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,8 +87,8 @@ final class TlsTransportTest {
     Issued renewed = next.issue("renewed");
     Files.copy(renewed.certificate(), certificate.certificate(), REPLACE_EXISTING);
     sendAndAwait(a, heard);
+    Files.writeString(authority.file(), Files.readString(next.file()), StandardOpenOption.APPEND);
     Files.copy(renewed.key(), certificate.key(), REPLACE_EXISTING);
-    Files.copy(next.file(), authority.file(), REPLACE_EXISTING);
     sendAndAwait(a, heard);
 
     // A host with a certificate of the new CA joins, which the other hosts didn't trust before.
@@ -100,6 +101,30 @@ final class TlsTransportTest {
     PeerStats toB = a.stats().peer(B).orElseThrow();
     assertThat(toB.connectionsOpened()).isEqualTo(1);
     assertThat(toB.messagesDropped()).isZero();
+
+    // Without the old CA, the hosts connect again with their new certificates.
+    Files.copy(next.file(), authority.file(), REPLACE_EXISTING);
+    await(() -> a.stats().peer(B).orElseThrow().connectionsOpened() > 1);
+    sendAndAwait(a, heard);
+    assertThat(a.stats().peer(C).orElseThrow().connectionsOpened()).isEqualTo(1);
+  }
+
+  @Test
+  void revokedHostIsDisconnectedInBothDirections() throws Exception {
+    Issued ofA = authority.issue("a");
+    TlsContexts ofB =
+        ReloadingTls.load(
+            authority.settings(authority.issue("b")).revocationList(authority.revoke()).build());
+    NettyTransport a =
+        start(builder(A).tls(ReloadingTls.load(authority.settings(ofA).build())), inbound());
+    NettyTransport b = start(builder(B).tls(ofB), inbound());
+    connect(a, b);
+    await(() -> a.isConnected(B) && b.isConnected(A));
+
+    authority.revoke(ofA.bundle().getCertificate());
+
+    await(() -> !a.isConnected(B) && !b.isConnected(A));
+    awaitLog("closing the TLS connection", "CN=a", "was revoked");
   }
 
   @Test

@@ -1,12 +1,14 @@
 package io.balsa.kv.server.port;
 
+import io.balsa.raft.transport.netty.tls.CertificateWatch;
+import io.balsa.raft.transport.netty.tls.TlsContexts;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.handler.ssl.OptionalSslHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.AttributeKey;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param isOptional whether the socket also accepts connections without TLS, because it serves both http and https URLs
  */
-public record ListenerTls(Supplier<SslContext> context, boolean isOptional) {
+public record ListenerTls(TlsContexts contexts, boolean isOptional) {
   private static final AttributeKey<ListenerTls> KEY = AttributeKey.valueOf("balsa.listener-tls");
 
   void setOn(Channel listener) {
@@ -27,9 +29,11 @@ public record ListenerTls(Supplier<SslContext> context, boolean isOptional) {
     if (tls == null) {
       return List.of();
     }
-    SslContext current = tls.context.get();
-    return List.of(
-        tls.isOptional ? new OptionalSslHandler(current) : current.newHandler(connection.alloc()),
-        handshakes);
+    List<ChannelHandler> handlers = new ArrayList<>(List.of(handshakes));
+    CertificateWatch.of(tls.contexts, true).ifPresent(watch -> handlers.addFirst(watch.endAtExpiry()));
+    SslContext current = tls.contexts.server();
+    handlers.addFirst(
+        tls.isOptional ? new OptionalSslHandler(current) : current.newHandler(connection.alloc()));
+    return handlers;
   }
 }

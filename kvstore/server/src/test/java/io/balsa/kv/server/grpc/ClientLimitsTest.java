@@ -29,6 +29,7 @@ import io.balsa.kv.server.port.ConnectionLimit;
 import io.balsa.kv.server.port.ListenerTls;
 import io.balsa.kv.server.port.ReservedPort;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
+import io.balsa.raft.transport.netty.tls.TlsContexts;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
@@ -99,7 +100,8 @@ final class ClientLimitsTest {
     SslContext tls =
         GrpcSslContexts.configure(SslContextBuilder.forServer(certificate.toKeyManagerFactory()))
             .build();
-    socket.useTls(new ListenerTls(() -> tls, true));
+    record Fixed(SslContext server, SslContext client) implements TlsContexts {}
+    socket.useTls(new ListenerTls(new Fixed(tls, tls), true));
     port = serve(socket, Duration.ofNanos(1));
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", socket.address().getPort())

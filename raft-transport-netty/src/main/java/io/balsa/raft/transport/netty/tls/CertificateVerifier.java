@@ -2,12 +2,17 @@ package io.balsa.raft.transport.netty.tls;
 
 import io.balsa.raft.transport.netty.tls.PathRules.Role;
 import io.netty.handler.ssl.ResumableX509ExtendedTrustManager;
+import java.math.BigInteger;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -128,13 +133,46 @@ final class CertificateVerifier extends X509ExtendedTrustManager
       presented.add(ParsedCertificate.of(certificate));
     }
     X509Certificate own = presented.get(0).fields();
-    if (!PathSearch.findsPath(
-        presented, authorities, new PathRules(role, settings.clock.instant()))) {
-      throw Refusal.UNKNOWN_ISSUER.of(own, unknownIssuer(own));
-    }
-    checkRevocation(presented.stream().map(ParsedCertificate::fields).toList());
+    checkPath(presented, role, now());
+    checkRevocation(fieldsOf(presented));
     checkNames(own);
     return own;
+  }
+
+  void checkPath(List<ParsedCertificate> presented, Role role, Instant time)
+      throws CertificateException {
+    if (!PathSearch.findsPath(presented, authorities, new PathRules(role, time))) {
+      X509Certificate own = presented.get(0).fields();
+      throw Refusal.UNKNOWN_ISSUER.of(own, unknownIssuer(own));
+    }
+  }
+
+  Instant now() {
+    return settings.clock.instant();
+  }
+
+  /** Returns the first end of a presented or trusted certificate that was still valid at the given time. */
+  Instant nextExpiry(List<ParsedCertificate> presented, Instant time) {
+    return Stream.concat(presented.stream().skip(1), authorities.stream())
+        .map(CertificateVerifier::endOf)
+        .filter(end -> !end.isBefore(time))
+        .reduce(endOf(presented.get(0)), BinaryOperator.minBy(Comparator.naturalOrder()));
+  }
+
+  private static Instant endOf(ParsedCertificate certificate) {
+    return certificate.fields().getNotAfter().toInstant();
+  }
+
+  boolean hasAuthoritiesOf(CertificateVerifier other) {
+    return this == other || fieldsOf(authorities).equals(fieldsOf(other.authorities));
+  }
+
+  private static List<X509Certificate> fieldsOf(List<ParsedCertificate> certificates) {
+    return certificates.stream().map(ParsedCertificate::fields).toList();
+  }
+
+  boolean isRevoked(BigInteger serial) {
+    return revoked.isPresent() && revoked.get().lists(serial);
   }
 
   private String unknownIssuer(X509Certificate certificate) {

@@ -3,7 +3,9 @@ package io.balsa.raft.transport.netty.tls;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.transport.netty.tls.PathRules.Role;
 import io.netty.handler.ssl.SslContext;
+import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -11,6 +13,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -21,7 +24,8 @@ import org.slf4j.LoggerFactory;
 /**
  * TLS contexts that are rebuilt when their files change. When a connection asks for a context, the files are read again
  * if the last check was longer ago than {@link TlsSettings.Builder#reloadInterval}. If the content of the files has
- * changed, new connections use new contexts; existing connections aren't affected.
+ * changed, new connections use new contexts. The transport closes an existing connection only if the other host's certificate is
+ * no longer accepted.
  *
  * <p>If a changed file is invalid, or the certificate doesn't belong to the key, the previous contexts remain in use
  * and a warning is logged. The revocation list is reloaded independently. Thread-safe. The files are read on the calling thread.
@@ -48,6 +52,8 @@ public final class ReloadingTls implements TlsContexts {
   private volatile String lastProblem = "";
   private boolean expiryLogged;
 
+  private final AtomicReference<String> lastDisconnection = new AtomicReference<>("");
+
   /** The contexts, and the content of the files from which they are built. */
   private static final class Contexts {
     private final Map<Path, Bytes> files;
@@ -55,19 +61,32 @@ public final class ReloadingTls implements TlsContexts {
     private final CertificatesInUse certificates;
     private final Optional<SslContext> server;
     private final Supplier<SslContext> clientFactory;
+    private final Supplier<CertificateVerifier> verifierFactory;
     private @Nullable SslContext client; // Guarded by this.
+    private volatile @Nullable CertificateVerifier verifier;
 
     Contexts(
         Map<Path, Bytes> files,
         Optional<Identity> identity,
         CertificatesInUse certificates,
         Optional<SslContext> server,
-        Supplier<SslContext> clientFactory) {
+        Supplier<SslContext> clientFactory,
+ Supplier<CertificateVerifier> verifierFactory) {
+ this.verifierFactory = verifierFactory;
       this.files = files;
       this.identity = identity;
       this.certificates = certificates;
       this.server = server;
       this.clientFactory = clientFactory;
+    }
+
+    CertificateVerifier verifier() {
+      CertificateVerifier known = verifier;
+      if (known == null) {
+        known = verifierFactory.get();
+        verifier = known;
+      }
+      return known;
     }
 
     /**
@@ -120,6 +139,27 @@ public final class ReloadingTls implements TlsContexts {
     CertificatesInUse loaded = latest().certificates;
     return new CertificatesInUse(
         loaded.server(), loaded.client(), loaded.authorities(), lastProblem);
+  }
+
+  /** Whether the certificates of hosts in this role are verified. */
+  boolean verifies(Role role) {
+    return role == Role.CLIENT ? settings.clientCertificateRequired : !settings.anyServerTrusted;
+  }
+
+  /** Returns what a new connection would be verified by. Like such a connection, reads the files if a check is due. */
+  CertificateVerifier verifier() {
+    return latest().verifier();
+  }
+
+  Duration reloadInterval() {
+    return settings.reloadInterval;
+  }
+
+  /** Logs a reason only once in a row, because many connections may share a certificate. */
+  void onDisconnected(@Nullable SocketAddress host, String reason) {
+    if (!reason.equals(lastDisconnection.getAndSet(reason))) {
+      log.warn("closing the TLS connection with {}: {}", host, reason);
+    }
   }
 
   private Contexts latest() {
@@ -212,7 +252,8 @@ public final class ReloadingTls implements TlsContexts {
             server.or(() -> client),
             factory.inUse(),
             server.map(factory::server),
-            () -> factory.client(client));
+            () -> factory.client(client),
+ factory::verifier);
     loaded.identity.ifPresent(own ->
         log.info(
             "using TLS {}, valid until {} (implementation: {})",

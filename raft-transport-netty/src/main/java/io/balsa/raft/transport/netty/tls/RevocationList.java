@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 /**
  * The serial numbers in a file with revocation lists, which is reloaded independently of the other TLS files. As in etcd,
  * issuers aren't compared, and all certificates are refused while the file is unusable. Thread-safe. The file is read on
- * the thread of a handshake.
+ * the thread of a connection.
  */
 final class RevocationList {
   private final Duration reloadInterval;
@@ -52,11 +52,21 @@ final class RevocationList {
     }
   }
 
+  /**
+   * Answers by the last usable file, because a missing one is no reason to end open connections. Reads the file at most once in
+   * the interval, however many connections ask.
+   */
+  boolean lists(BigInteger serial) {
+    return (isDue() ? current() : latest).serials.contains(serial);
+  }
+
+  private boolean isDue() {
+    return System.nanoTime() - latest.nanos >= reloadInterval.toNanos();
+  }
+
   /** Reloads the file when that is due, and after each failure, because the file may just have been incomplete. */
   private Loaded current() {
-    boolean isDue =
-        latest.problem.isPresent() || System.nanoTime() - latest.nanos >= reloadInterval.toNanos();
-    if (isDue && reading.tryLock()) {
+    if ((latest.problem.isPresent() || isDue()) && reading.tryLock()) {
       try {
         Loaded before = latest;
         latest = reload(before);

@@ -271,7 +271,7 @@ final class TlsContextFactory {
     }
   }
 
-  private CertificateVerifier verifier() {
+  CertificateVerifier verifier() {
     return new CertificateVerifier(
         settings,
         settings

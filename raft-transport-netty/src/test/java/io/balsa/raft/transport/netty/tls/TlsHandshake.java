@@ -2,6 +2,7 @@ package io.balsa.raft.transport.netty.tls;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A TLS handshake in memory between the contexts of two hosts. */
 final class TlsHandshake {
+  final EmbeddedChannel serverChannel;
   private final SslHandler client;
   private final SslHandler server;
   private final FirstError clientError = new FirstError();
@@ -37,11 +39,12 @@ final class TlsHandshake {
   }
 
   /** @param host the host name for which the server's certificate must be valid */
-  TlsHandshake(TlsContexts clientSide, TlsContexts serverSide, String host) {
+  TlsHandshake(TlsContexts clientSide, TlsContexts serverSide, String host, ChannelHandler... ofServer) {
     client = clientSide.client().newHandler(ByteBufAllocator.DEFAULT, host, 2380);
     server = serverSide.server().newHandler(ByteBufAllocator.DEFAULT);
     EmbeddedChannel clientChannel = new EmbeddedChannel(client, clientError);
-    EmbeddedChannel serverChannel = new EmbeddedChannel(server, serverError);
+    serverChannel = new EmbeddedChannel(server, serverError);
+ serverChannel.pipeline().addLast(ofServer);
     boolean moved = true;
     while (moved) {
       moved = move(clientChannel, serverChannel) | move(serverChannel, clientChannel);
