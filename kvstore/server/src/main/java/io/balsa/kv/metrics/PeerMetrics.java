@@ -33,14 +33,14 @@ public final class PeerMetrics {
             .register(registry);
     counter(
         "etcd_network_peer_sent_bytes_total",
-        "Bytes sent to a member.",
+        "Bytes sent to a member, uncompressed.",
         "To",
         transport,
         PeerStats::bytesSent,
         registry);
     counter(
         "etcd_network_peer_received_bytes_total",
-        "Bytes received from a member.",
+        "Bytes received from a member, uncompressed.",
         "From",
         transport,
         PeerStats::bytesReceived,

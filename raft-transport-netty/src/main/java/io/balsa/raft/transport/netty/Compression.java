@@ -3,6 +3,8 @@ package io.balsa.raft.transport.netty;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.transport.netty.wire.FrameDecompressor;
 import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -10,12 +12,23 @@ import org.slf4j.LoggerFactory;
  * have chosen {@link #NEVER}; otherwise their connections work without compression. Frames above 2 MiB are never compressed.
  */
 public enum Compression {
-  /** Compresses where it pays: not on loopback or Unix sockets, and only while it takes a limited share of a thread's time. */
+  /**
+   * Compresses where it pays: not on loopback or Unix sockets, and only while it takes a limited share of a thread's time. Neither
+   * sends nor accepts compressed data with TLS, because its size would reveal something about its content.
+   */
   AUTO,
-  /** Compresses on all links, even if that limits the throughput. A transport that can't load the library refuses this setting. */
+  /**
+   * Compresses on all links, even if that limits the throughput; with TLS, only if both hosts have chosen it. A transport
+   * that can't load the library refuses this setting.
+   */
   ALWAYS,
-  /** Neither sends nor accepts compressed data. The size of compressed data reveals something about its content, even with TLS. */
+  /** Neither sends nor accepts compressed data. */
   NEVER;
+
+  /** Whether a connection may carry compressed frames, in either direction. */
+  boolean isAllowedOn(Channel connection) {
+    return this == ALWAYS || (this == AUTO && connection.pipeline().get(SslHandler.class) == null);
+  }
 
   /** Returns this setting if the optional zstd library loads, and otherwise {@link #NEVER}. Fails for {@link #ALWAYS} without it. */
   Compression asAvailable() {

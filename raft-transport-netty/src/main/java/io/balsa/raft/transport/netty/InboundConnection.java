@@ -233,7 +233,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     Duration timeout = millis > 0 ? Duration.ofMillis(millis) : settings.config().livenessTimeout();
     context.pipeline().addFirst(new LivenessMonitor(timeout, false));
     HelloAnswer accepted = settings.handshake().accept(hello, settings.endpoints().toSend());
-    answer(context, accepted.toBuilder().setAcceptsZstd(acceptsZstd()).build())
+    answer(context, accepted.toBuilder().setAcceptsZstd(acceptsZstd(context)).build())
         .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
   }
 
@@ -313,8 +313,8 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private boolean acceptsZstd() {
-    return settings.config().compression() != Compression.NEVER;
+  private boolean acceptsZstd(ChannelHandlerContext context) {
+    return settings.config().compression().isAllowedOn(context.channel());
   }
 
   private byte[] decompress(ChannelHandlerContext context, Frame frame) throws WireFormatException {
@@ -326,11 +326,11 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
 
   private void onFrame(ChannelHandlerContext context, Frame frame, Admission from)
       throws WireFormatException {
-    boolean isCompressed = frame.type() == FrameType.COMPRESSED_MESSAGES && acceptsZstd();
+    boolean isCompressed = frame.type() == FrameType.COMPRESSED_MESSAGES && acceptsZstd(context);
     if (isCompressed || frame.type() == FrameType.MESSAGES) {
-      List<GroupMessage> messages =
-          MessageCodec.decode(isCompressed ? decompress(context, frame) : frame.body());
-      from.counters.received(frame.sizeBytes());
+      byte[] body = isCompressed ? decompress(context, frame) : frame.body();
+      List<GroupMessage> messages = MessageCodec.decode(body);
+      from.counters.received((long) FrameLayout.HEADER_BYTES + body.length);
       settings.deliveries().messages(from.caller.node(), messages);
     } else if (frame.type() != FrameType.PING) {
       from.requests.onRequest(frame.parse(FrameType.REQUEST, WireRequest.parser()));

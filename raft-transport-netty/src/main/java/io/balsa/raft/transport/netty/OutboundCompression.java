@@ -33,15 +33,11 @@ final class OutboundCompression implements UnaryOperator<ByteBuf> {
    */
   static UnaryOperator<ByteBuf> of(
       Channel channel, ConnectionSettings settings, boolean peerAccepts) {
-    boolean isWanted =
-        switch (settings.config().compression()) {
-          case AUTO ->
-              channel.remoteAddress() instanceof InetSocketAddress tcp
-                  && !tcp.getAddress().isLoopbackAddress();
-          case ALWAYS -> true;
-          case NEVER -> false;
-        };
-    return isWanted && peerAccepts
+    Compression setting = settings.config().compression();
+    boolean isRemote =
+        channel.remoteAddress() instanceof InetSocketAddress tcp
+            && !tcp.getAddress().isLoopbackAddress();
+    return peerAccepts && setting.isAllowedOn(channel) && (isRemote || setting == Compression.ALWAYS)
         ? new OutboundCompression(channel, settings)
         : UnaryOperator.identity();
   }

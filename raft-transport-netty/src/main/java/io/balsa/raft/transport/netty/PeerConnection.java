@@ -289,11 +289,10 @@ final class PeerConnection {
   }
 
   private void write(Channel ready, SendQueue.Batch batch) {
-    ByteBuf frame =
-        compression.apply(FrameLayout.frame(ready.alloc(), FrameType.MESSAGES, batch.body()));
+    ByteBuf frame = FrameLayout.frame(ready.alloc(), FrameType.MESSAGES, batch.body());
     int bytes = frame.readableBytes();
     ready
-        .write(frame)
+        .write(compression.apply(frame))
         .addListener(written -> {
           queue.release(batch);
           if (written.isSuccess()) {

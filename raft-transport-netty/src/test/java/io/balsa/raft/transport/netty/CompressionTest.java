@@ -4,11 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.transport.netty.tls.ReloadingTls;
+import io.balsa.raft.transport.netty.tls.TestAuthority;
+import io.balsa.raft.transport.netty.tls.TlsContexts;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -19,20 +25,30 @@ final class CompressionTest {
 
   @ParameterizedTest
   @CsvSource({
-    "ALWAYS, AUTO, true",
-    "ALWAYS, NEVER, false",
-    "NEVER, ALWAYS, false",
-    "AUTO, ALWAYS, false"
+    "ALWAYS, AUTO, false, true",
+    "ALWAYS, NEVER, false, false",
+    "NEVER, ALWAYS, false, false",
+    "AUTO, ALWAYS, false, false",
+    "ALWAYS, AUTO, true, false",
+    "ALWAYS, ALWAYS, true, true"
   })
   void similarMessagesOnLoopbackShrinkOnlyIfForcedAndAccepted(
-      Compression sender, Compression receiver, boolean shrinks) throws Exception {
-    try (ProxiedPair pair = new ProxiedPair(ProxiedPair.PATIENCE, sender, receiver)) {
-      Message message = randomProposal(4_000);
+      Compression sender, Compression receiver, boolean usesTls, boolean shrinks, @TempDir Path directory) throws Exception {
+    TestAuthority authority = new TestAuthority(directory, "ca");
+    Optional<TlsContexts> tls =
+        usesTls
+            ? Optional.of(ReloadingTls.load(authority.settings(authority.issue("localhost")).build()))
+            : Optional.empty();
+    try (ProxiedPair pair = new ProxiedPair(ProxiedPair.PATIENCE, sender, receiver, tls)) {
+      Message message = randomProposal(40_000);
       for (int i = 0; i < 10; i++) {
         assertArrives(pair, message);
       }
-      assertThat(pair.b.stats().peer(ProxiedPair.A).orElseThrow().bytesReceived() / 4_000)
-          .isEqualTo(shrinks ? 1 : 10);
+      assertThat(pair.proxy.forwardedBytes() / 40_000).isEqualTo(shrinks ? 1 : 10);
+      // The counters reveal nothing about the content.
+      assertThat(pair.b.stats().peer(ProxiedPair.A).orElseThrow().bytesReceived() / 40_000)
+          .isEqualTo(10);
+      ProxiedPair.await(() -> pair.a.stats().peer(ProxiedPair.B).orElseThrow().bytesSent() > 400_000);
     }
   }
 

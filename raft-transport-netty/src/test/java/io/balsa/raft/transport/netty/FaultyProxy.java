@@ -8,6 +8,7 @@ import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /** A TCP proxy that can be slow, or lose all data of its current connections. It never closes one. Thread-safe. */
@@ -19,6 +20,7 @@ final class FaultyProxy implements AutoCloseable {
 
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final List<Pipe> pipes = new CopyOnWriteArrayList<>();
+  private final AtomicLong forwardedBytes = new AtomicLong();
   private volatile long nanosPerByte;
 
   FaultyProxy(InetSocketAddress target) throws IOException {
@@ -38,6 +40,10 @@ final class FaultyProxy implements AutoCloseable {
 
   InetSocketAddress address() {
     return (InetSocketAddress) listener.getLocalSocketAddress();
+  }
+
+  long forwardedBytes() {
+    return forwardedBytes.get();
   }
 
   /** Limits each connection in each direction. */
@@ -74,7 +80,8 @@ final class FaultyProxy implements AutoCloseable {
       byte[] buffer = new byte[4096];
       for (int size; (size = from.getInputStream().read(buffer)) > 0; ) {
         if (!stalled) {
-          to.getOutputStream().write(buffer, 0, size);
+          forwardedBytes.addAndGet(size);
+ to.getOutputStream().write(buffer, 0, size);
           LockSupport.parkNanos(size * nanosPerByte);
         }
       }

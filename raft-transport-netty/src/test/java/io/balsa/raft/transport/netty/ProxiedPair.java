@@ -7,10 +7,12 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.testkit.contract.RecordingInbound;
+import io.balsa.raft.transport.netty.tls.TlsContexts;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -32,8 +34,12 @@ final class ProxiedPair implements AutoCloseable {
   }
 
   ProxiedPair(Duration livenessTimeoutOfA, Compression ofA, Compression ofB) throws IOException {
-    a = start(A, livenessTimeoutOfA, ofA, new RecordingInbound());
-    b = start(B, Duration.ofHours(1), ofB, heardByB);
+    this(livenessTimeoutOfA, ofA, ofB, Optional.empty());
+  }
+
+  ProxiedPair(Duration livenessTimeoutOfA, Compression ofA, Compression ofB, Optional<TlsContexts> tls) throws IOException {
+    a = start(A, livenessTimeoutOfA, ofA, tls, new RecordingInbound());
+    b = start(B, Duration.ofHours(1), ofB, tls, heardByB);
     b.setRequestHandler((from, request) -> CompletableFuture.completedFuture(request));
     proxy = new FaultyProxy(b.localAddress().orElseThrow());
     b.setPeer(A, a.localAddress().orElseThrow());
@@ -42,13 +48,14 @@ final class ProxiedPair implements AutoCloseable {
   }
 
   private static NettyTransport start(
-      NodeId self, Duration timeout, Compression compression, RecordingInbound inbound) {
-    NettyTransport transport =
+      NodeId self, Duration timeout, Compression compression, Optional<TlsContexts> tls, RecordingInbound inbound) {
+ NettyTransportBuilder builder =
         NettyTransport.builder(self)
             .bind(new InetSocketAddress("127.0.0.1", 0))
             .livenessTimeout(timeout)
-            .compression(compression)
-            .build();
+            .compression(compression);
+ tls.ifPresent(builder::tls);
+ NettyTransport transport = builder.build();
     transport.start(inbound);
     return transport;
   }
