@@ -71,7 +71,7 @@ public final class AuthFeature implements Feature {
       return new JwtTokens(
           config.jwt().get(),
           () -> Instant.ofEpochMilli(context.runtime().currentTimeMillis()),
- context.runtime()::secureRandom,
+          context.runtime()::secureRandom,
           plan.bytes(MemoryPlan.Part.TOKENS));
     }
     return new SimpleTokens(

@@ -75,8 +75,8 @@ final class AuthService {
       Tokens tokens,
       Passwords passwords,
       FailedLogins failures,
- UserLimit limit) {
- this.failures = failures;
+      UserLimit limit) {
+    this.failures = failures;
     this.limit = limit;
     this.router = router;
     this.state = state;

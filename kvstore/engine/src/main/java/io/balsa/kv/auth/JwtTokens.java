@@ -58,7 +58,8 @@ public final class JwtTokens implements Tokens {
 
   private record Verified(Caller caller, Instant expiresAt, ByteString digest) {}
 
-  public JwtTokens(JwtConfig config, InstantSource clock, Supplier<RandomGenerator> random, long cacheBytesMax) {
+  public JwtTokens(
+      JwtConfig config, InstantSource clock, Supplier<RandomGenerator> random, long cacheBytesMax) {
     this.random = random;
     this.cacheBytesMax = cacheBytesMax;
     this.config = config;
@@ -74,7 +75,7 @@ public final class JwtTokens implements Tokens {
     JWTClaimsSet claims =
         new JWTClaimsSet.Builder()
             .jwtID(Long.toHexString(random.get().nextLong()))
-.claim(USER, caller.getUser())
+            .claim(USER, caller.getUser())
             .claim(REVISION, caller.getAuthRevision())
             .expirationTime(Date.from(clock.instant().plus(config.ttl())))
             .build();
@@ -172,7 +173,8 @@ public final class JwtTokens implements Tokens {
           && expiresAt != null) {
         return new Verified(
             Caller.newBuilder().setUser(user).setAuthRevision(revision).build(),
-            expiresAt.toInstant(), digest(token));
+            expiresAt.toInstant(),
+            digest(token));
       }
     } catch (ParseException | JOSEException e) {
       log.debug("rejected an invalid token", e);

@@ -29,7 +29,6 @@ public record UserAuthenticator(
     SharedRounds<Void> briefBarriers,
     boolean certificateUsers)
     implements Authenticator, WatchAuthorizer {
-  
 
   private static final Duration BRIEF_ROUND = Duration.ofMillis(500);
 

@@ -266,8 +266,8 @@ public final class Engine {
         leader,
         new CancelledCalls(config.memory().callsMax(), context.router()::readBarrier),
         auth.authenticator(),
- auth.longCalls(),
- new RateLimiter(context.state()::limits, context.runtime()::nanoTime),
+        auth.longCalls(),
+        new RateLimiter(context.state()::limits, context.runtime()::nanoTime),
         context.load(),
         context.memory(),
         new RequestLimit(

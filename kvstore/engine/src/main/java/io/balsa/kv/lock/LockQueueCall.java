@@ -260,7 +260,8 @@ final class LockQueueCall<T> {
     withdrawal = null;
     if (grantedLease != 0) {
       release(
-          () -> queue.kv().forCleanup().revokeLease(grantedLease), "lease " + Long.toHexString(grantedLease));
+          () -> queue.kv().forCleanup().revokeLease(grantedLease),
+          "lease " + Long.toHexString(grantedLease));
     } else if (claim != null) {
       release(
           () -> queue.leave(claim, !is(KvError.SERVER_STOPPED, reason)),

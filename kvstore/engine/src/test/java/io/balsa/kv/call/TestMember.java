@@ -55,8 +55,8 @@ public final class TestMember implements Authenticator {
             new LeaderRequirement(() -> hasLeader, ELECTION, timer),
             new CancelledCalls(CALLS_MAX, () -> readBarrier),
             this,
- new LongCalls(timer),
- (client, isCounted) -> {},
+            new LongCalls(timer),
+            (client, isCounted) -> {},
             new LoadMeter(runtime::nanoTime, ClientMemory.UNLIMITED),
             new ClientMemory(
                 budget,

@@ -6,50 +6,36 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Set;
 
 /**
- * Adds CORS headers for allowed origins, and rejects POST requests and WebSockets from web pages of other origins.
- * Rejects requests with an unknown name in the Host header, to prevent DNS rebinding. Runs before all other handlers.
- * Thread-safe.
+ * Keeps the web pages of other sites out, unless the settings admit them: rejects their POST requests and WebSockets, hides all
+ * other responses from them, and rejects {@linkplain HostNames their host names}. Runs before all other handlers. Thread-safe.
+ *
+ * @param origins value of {@code --cors}; {@code *} allows all
+ * @param whitelist value of {@code --host-whitelist}, which binds programs too, as in etcd; {@code *} allows all
+ * @param names the names that browsers may use if the whitelist is empty
  */
-public final class BrowserRequestFilter implements HttpHandler {
+public record BrowserRequestFilter(
+    Set<String> origins, Set<String> whitelist, HostNames names, HttpHandler next)
+    implements HttpHandler {
   private static final String ANY = "*";
-
-  private final Set<String> origins;
-  private final Set<String> hosts;
-  private final HttpHandler next;
-
-  /**
-   * @param origins value of {@code --cors}; {@code *} allows all
-   * @param hosts value of {@code --host-whitelist}, which has no effect with TLS; an empty set and {@code *} allow all
-   */
-  public BrowserRequestFilter(Set<String> origins, Set<String> hosts, HttpHandler next) {
-    this.origins = Set.copyOf(origins);
-    this.hosts = Set.copyOf(hosts);
-    this.next = next;
-  }
 
   @Override
   public void handle(HttpExchange exchange) {
-    String host = hostOf(exchange);
-    boolean isKnown = hosts.isEmpty() || hosts.contains(ANY) || hosts.contains(host);
-    // Check the host name only without TLS. With TLS, DNS rebinding already fails the browser's
-    // check of the certificate.
-    if (!isKnown && !exchange.isEncrypted()) {
-      exchange.respond(
-          HttpReply.text(
-              HttpResponseStatus.MISDIRECTED_REQUEST,
-              "the host name '%s' isn't in --host-whitelist of this member\n".formatted(host)));
+    String origin = exchange.headers().get(HttpHeaderNames.ORIGIN, "");
+    // Browsers add the user's client certificate to the requests of every page, so only a site
+    // that is named may use it.
+    boolean isAdmitted =
+        origins.contains(origin) || (origins.contains(ANY) && !exchange.hasClientCertificate());
+    // With TLS, DNS rebinding already fails the browser's check of the certificate.
+    if (!exchange.isEncrypted() && isMisdirected(exchange, isAdmitted)) {
+      exchange.respond(HttpReply.text(HttpResponseStatus.MISDIRECTED_REQUEST, advice(exchange)));
       return;
     }
-    String origin = exchange.headers().get(HttpHeaderNames.ORIGIN, "");
-    if (origins.contains(origin)) {
-      exchange.allowOrigin(origin);
-    } else if (origins.contains(ANY) && !exchange.hasClientCertificate()) {
-      exchange.allowOrigin(ANY);
+    if (isAdmitted) {
+      exchange.allowOrigin(origins.contains(origin) ? origin : ANY);
     } else if (hasEffect(exchange) && isForeign(origin, exchange)) {
       // Reject the request here, because CORS wouldn't stop it. Browsers send simple POST requests
       // without a preflight request, and only hide the response. They let every page open a
-      // WebSocket. They also add the user's client certificate, which is why the default, all
-      // origins, doesn't apply to connections with a certificate.
+      // WebSocket.
       exchange.respond(
           HttpReply.text(
               HttpResponseStatus.FORBIDDEN,
@@ -63,28 +49,37 @@ public final class BrowserRequestFilter implements HttpHandler {
     }
   }
 
+  private boolean isMisdirected(HttpExchange exchange, boolean isAdmitted) {
+    return whitelist.isEmpty()
+        ? !isAdmitted && names.isForeign(exchange.headers()::get)
+        : !whitelist.contains(ANY)
+            && !whitelist.contains(HostNames.hostOf(exchange.headers()::get));
+  }
+
+  private String advice(HttpExchange exchange) {
+    String host = HostNames.hostOf(exchange.headers()::get);
+    return whitelist.isEmpty()
+        ? ("this member doesn't know the host name '%s', so it refuses browsers that use it. Use an"
+                + " IP address, or add this page's origin to --cors\n")
+            .formatted(host)
+        : "the host name '%s' isn't in --host-whitelist of this member\n".formatted(host);
+  }
+
   private static boolean hasEffect(HttpExchange exchange) {
     return HttpMethod.POST.equals(exchange.method()) || exchange.isWebSocketRequest();
   }
 
   /**
-   * Whether a page of another site sent the request. Only browsers send an origin. If the request uses TLS, a page that
-   * doesn't is foreign, because anyone in the network can forge it.
+   * Whether a page of another site sent the request. The browser's own verdict also holds behind a proxy that changes the host. If
+   * the request uses TLS, a page that doesn't is foreign, because anyone in the network can forge it.
    */
   private static boolean isForeign(String origin, HttpExchange exchange) {
     String host = exchange.headers().get(HttpHeaderNames.HOST, "");
-    return !origin.isEmpty()
-        && (exchange.isEncrypted() || !origin.equals("http://" + host))
-        && !origin.equals("https://" + host);
-  }
-
-  /** Returns the host without its port. As in Go, removes the brackets of an IPv6 address only if a port follows. */
-  private static String hostOf(HttpExchange exchange) {
-    String host = exchange.headers().get(HttpHeaderNames.HOST, "");
-    if (host.startsWith("[") && host.indexOf(']') > 0 && host.contains("]:")) {
-      return host.substring(1, host.indexOf(']'));
+    String verdict = exchange.headers().get(HostNames.FETCH_SITE);
+    if (origin.isEmpty() || verdict != null) {
+      return !origin.isEmpty() && !"same-origin".equals(verdict);
     }
-    int colon = host.indexOf(':');
-    return colon >= 0 && colon == host.lastIndexOf(':') ? host.substring(0, colon) : host;
+    return (exchange.isEncrypted() || !origin.equals("http://" + host))
+        && !origin.equals("https://" + host);
   }
 }

@@ -146,7 +146,7 @@ public final class HttpExchange {
   }
 
   /** Whether the client has presented a certificate. Browsers do so for every page that sends a request. */
-  boolean hasClientCertificate() {
+  public boolean hasClientCertificate() {
     return PeerCertificate.of(connection()).isPresent();
   }
 

@@ -75,6 +75,11 @@ abstract class JsonCall implements CallTransport {
     this.tasks = MoreExecutors.newSequentialExecutor(gateway.threads());
   }
 
+  @Override
+  public final boolean lacksCertificate() {
+    return gateway.lacksCertificate();
+  }
+
   /** Called when no received request waits for the handler. */
   abstract void onInputConsumed();
 

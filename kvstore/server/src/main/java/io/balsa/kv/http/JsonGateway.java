@@ -18,8 +18,10 @@ import java.util.concurrent.Executor;
  * Serves etcd's JSON API below {@code /v3/}, over HTTP and WebSockets. Thread-safe.
  *
  * @param threads parses and prints JSON; must discard tasks after its shutdown, instead of throwing an exception
+ * @param lacksCertificate whether its clients {@linkplain io.balsa.kv.call.CallTransport#lacksCertificate lack a required certificate}
  */
-public record JsonGateway(Dispatcher dispatcher, Executor threads, int messageBytesMax)
+public record JsonGateway(
+    Dispatcher dispatcher, Executor threads, int messageBytesMax, boolean lacksCertificate)
     implements HttpHandler {
   private static final String OLD_API = "/v3beta/";
   private static final String API = "/v3/";

@@ -48,7 +48,7 @@ final class GatewayCallTest {
     member.handlers.stream(Rpc.SNAPSHOT, snapshots::snapshot);
     member.handlers.unary(Rpc.STATUS, snapshots::status);
     member.handlers.bidi(Rpc.LEASE_KEEP_ALIVE, renewals::leaseKeepAlive);
-    JsonGateway gateway = new JsonGateway(member.dispatcher, work::add, 1000);
+    JsonGateway gateway = new JsonGateway(member.dispatcher, work::add, 1000, false);
     channel.pipeline().addFirst(socket);
     HttpConnection.addTo(channel.pipeline(), new HttpRoutes().api(gateway), 100_000, requests);
   }

@@ -88,8 +88,8 @@ final class AccessTableTest {
     USER_DELETED,
     PASSWORD_CHANGED,
     ROLE_REVOKED,
- LOGGED_OUT,
- TOKEN_EXPIRED;
+    LOGGED_OUT,
+    TOKEN_EXPIRED;
 
     boolean affects(Needs needs) {
       return switch (needs) {
@@ -296,7 +296,9 @@ final class AccessTableTest {
   }
 
   @ParameterizedTest
-  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = {"TOKEN_EXPIRED", "LOGGED_OUT"})
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"TOKEN_EXPIRED", "LOGGED_OUT"})
   void openWatchIsCancelled(Loss loss) throws Exception {
     start(1, loss);
     RawCall watch = openWatch();

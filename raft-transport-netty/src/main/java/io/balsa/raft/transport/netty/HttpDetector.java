@@ -7,6 +7,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * Tells HTTP from frames by the first byte of an inbound connection, which is 0 in a frame. Passes on the first request,
@@ -15,7 +18,7 @@ import java.util.List;
 final class HttpDetector extends ByteToMessageDecoder {
   private static final int HEAD_BYTES_MAX = 8 << 10;
 
-  record Request(String method, String target) {}
+  record Request(String method, String target, Map<String, String> headers) {}
 
   private boolean isDone;
 
@@ -42,7 +45,20 @@ final class HttpDetector extends ByteToMessageDecoder {
         throw new WireFormatException("it sent neither a handshake nor a short HTTP/1 request");
       }
       context.pipeline().remove(FrameDecoder.class);
-      out.add(new Request(words[0], words[1]));
+      out.add(new Request(words[0], words[1], headersIn(head)));
     }
+  }
+
+  private static Map<String, String> headersIn(String head) {
+    return head.lines()
+        .skip(1)
+        .takeWhile(line -> !line.isEmpty())
+        .map(line -> line.split(":", 2))
+        .filter(parts -> parts.length == 2)
+        .collect(
+            Collectors.toMap(
+                parts -> parts[0].toLowerCase(Locale.ROOT),
+                parts -> parts[1].strip(),
+                (first, last) -> last));
   }
 }

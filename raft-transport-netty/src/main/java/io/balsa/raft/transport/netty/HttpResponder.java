@@ -2,6 +2,7 @@ package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Internal;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -13,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 public interface HttpResponder {
   /** Refuses all requests. */
   HttpResponder NONE =
-      (method, target) ->
+      (method, target, headers) ->
           CompletableFuture.failedFuture(
               new UnsupportedOperationException("it sent an HTTP request to a port for peers"));
 
@@ -21,7 +22,8 @@ public interface HttpResponder {
    * Returns the whole response, from its status line on. The connection is closed after it. If the future fails, the
    * connection is refused, and the exception's message is logged as the reason.
    *
-   * @param target the path and the query, as in the request line. Headers and the body are ignored
+   * @param target the path and the query, as in the request line. The body is ignored
+   * @param headers the last value of each header, by its name in lower case
    */
-  CompletableFuture<Bytes> respond(String method, String target);
+  CompletableFuture<Bytes> respond(String method, String target, Map<String, String> headers);
 }

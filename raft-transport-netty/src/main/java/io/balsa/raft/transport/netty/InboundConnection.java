@@ -275,7 +275,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
         settings
             .config()
             .http()
-            .respond(request.method(), request.target())
+            .respond(request.method(), request.target(), request.headers())
             .whenCompleteAsync(
                 (response, failure) -> {
                   if (failure != null) {
@@ -328,9 +328,10 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
       throws WireFormatException {
     boolean isCompressed = frame.type() == FrameType.COMPRESSED_MESSAGES && acceptsZstd(context);
     if (isCompressed || frame.type() == FrameType.MESSAGES) {
-      byte[] body = isCompressed ? decompress(context, frame) : frame.body();
-      List<GroupMessage> messages = MessageCodec.decode(body);
-      from.counters.received((long) FrameLayout.HEADER_BYTES + body.length);
+      Frame plain =
+          isCompressed ? new Frame(FrameType.MESSAGES, decompress(context, frame)) : frame;
+      List<GroupMessage> messages = MessageCodec.decode(plain.body());
+      from.counters.received(plain.sizeBytes());
       settings.deliveries().messages(from.caller.node(), messages);
     } else if (frame.type() != FrameType.PING) {
       from.requests.onRequest(frame.parse(FrameType.REQUEST, WireRequest.parser()));

@@ -37,7 +37,9 @@ final class OutboundCompression implements UnaryOperator<ByteBuf> {
     boolean isRemote =
         channel.remoteAddress() instanceof InetSocketAddress tcp
             && !tcp.getAddress().isLoopbackAddress();
-    return peerAccepts && setting.isAllowedOn(channel) && (isRemote || setting == Compression.ALWAYS)
+    return peerAccepts
+            && setting.isAllowedOn(channel)
+            && (isRemote || setting == Compression.ALWAYS)
         ? new OutboundCompression(channel, settings)
         : UnaryOperator.identity();
   }

@@ -33,11 +33,17 @@ final class CompressionTest {
     "ALWAYS, ALWAYS, true, true"
   })
   void similarMessagesOnLoopbackShrinkOnlyIfForcedAndAccepted(
-      Compression sender, Compression receiver, boolean usesTls, boolean shrinks, @TempDir Path directory) throws Exception {
+      Compression sender,
+      Compression receiver,
+      boolean usesTls,
+      boolean shrinks,
+      @TempDir Path directory)
+      throws Exception {
     TestAuthority authority = new TestAuthority(directory, "ca");
     Optional<TlsContexts> tls =
         usesTls
-            ? Optional.of(ReloadingTls.load(authority.settings(authority.issue("localhost")).build()))
+            ? Optional.of(
+                ReloadingTls.load(authority.settings(authority.issue("localhost")).build()))
             : Optional.empty();
     try (ProxiedPair pair = new ProxiedPair(ProxiedPair.PATIENCE, sender, receiver, tls)) {
       Message message = randomProposal(40_000);
@@ -48,7 +54,8 @@ final class CompressionTest {
       // The counters reveal nothing about the content.
       assertThat(pair.b.stats().peer(ProxiedPair.A).orElseThrow().bytesReceived() / 40_000)
           .isEqualTo(10);
-      ProxiedPair.await(() -> pair.a.stats().peer(ProxiedPair.B).orElseThrow().bytesSent() > 400_000);
+      ProxiedPair.await(
+          () -> pair.a.stats().peer(ProxiedPair.B).orElseThrow().bytesSent() > 400_000);
     }
   }
 

@@ -81,7 +81,7 @@ final class FaultyProxy implements AutoCloseable {
       for (int size; (size = from.getInputStream().read(buffer)) > 0; ) {
         if (!stalled) {
           forwardedBytes.addAndGet(size);
- to.getOutputStream().write(buffer, 0, size);
+          to.getOutputStream().write(buffer, 0, size);
           LockSupport.parkNanos(size * nanosPerByte);
         }
       }

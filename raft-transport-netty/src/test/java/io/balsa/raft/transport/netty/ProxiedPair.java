@@ -37,7 +37,9 @@ final class ProxiedPair implements AutoCloseable {
     this(livenessTimeoutOfA, ofA, ofB, Optional.empty());
   }
 
-  ProxiedPair(Duration livenessTimeoutOfA, Compression ofA, Compression ofB, Optional<TlsContexts> tls) throws IOException {
+  ProxiedPair(
+      Duration livenessTimeoutOfA, Compression ofA, Compression ofB, Optional<TlsContexts> tls)
+      throws IOException {
     a = start(A, livenessTimeoutOfA, ofA, tls, new RecordingInbound());
     b = start(B, Duration.ofHours(1), ofB, tls, heardByB);
     b.setRequestHandler((from, request) -> CompletableFuture.completedFuture(request));
@@ -48,14 +50,18 @@ final class ProxiedPair implements AutoCloseable {
   }
 
   private static NettyTransport start(
-      NodeId self, Duration timeout, Compression compression, Optional<TlsContexts> tls, RecordingInbound inbound) {
- NettyTransportBuilder builder =
+      NodeId self,
+      Duration timeout,
+      Compression compression,
+      Optional<TlsContexts> tls,
+      RecordingInbound inbound) {
+    NettyTransportBuilder builder =
         NettyTransport.builder(self)
             .bind(new InetSocketAddress("127.0.0.1", 0))
             .livenessTimeout(timeout)
             .compression(compression);
- tls.ifPresent(builder::tls);
- NettyTransport transport = builder.build();
+    tls.ifPresent(builder::tls);
+    NettyTransport transport = builder.build();
     transport.start(inbound);
     return transport;
   }

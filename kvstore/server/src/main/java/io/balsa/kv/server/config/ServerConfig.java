@@ -4,6 +4,7 @@ import io.balsa.kv.auth.AuthConfig;
 import io.balsa.kv.auth.JwtConfig;
 import io.balsa.kv.backup.BackupConfig;
 import io.balsa.kv.engine.EngineConfig;
+import io.balsa.kv.http.HostNames;
 import io.balsa.kv.lease.LeaseConfig;
 import io.balsa.kv.maintenance.AutoCompactionConfig;
 import io.balsa.kv.maintenance.QuotaConfig;
@@ -21,6 +22,7 @@ import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.grpc.ClientPort;
 import io.balsa.kv.server.port.HttpEndpoint;
+import io.balsa.kv.server.port.HttpEndpoint.Certificates;
 import io.balsa.kv.server.port.HttpEndpoint.ConsoleLocation;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.history.CompactionConfig;
@@ -172,7 +174,7 @@ public record ServerConfig(
         DescriptorPlan.ofProcess(),
         raft(flags, memory, tuning),
         clientPort,
-        http(flags, clientPort.messageBytesMax(), urls),
+        http(flags, clientPort.messageBytesMax(), urls, clientTls),
         (int) flags.number("max-txn-ops", 1, Integer.MAX_VALUE),
         new QuotaConfig(quota(flags), flags.isOn("balsa-manual-nospace-disarm")),
         flags.isOn("balsa-self-repair"),
@@ -493,14 +495,39 @@ public record ServerConfig(
     return given.isZero() ? WatchConfig.DEFAULT.progressInterval() : given;
   }
 
-  private static HttpEndpoint.Settings http(Flags flags, int messageBytesMax, Urls urls) {
+  private static HttpEndpoint.Settings http(
+      Flags flags, int messageBytesMax, Urls urls, TlsFlags tls) {
     return new HttpEndpoint.Settings(
         flags.isOn("enable-grpc-gateway"),
         Set.copyOf(flags.list("cors")),
         Set.copyOf(flags.list("host-whitelist")),
+        hostNames(flags, urls),
+        certificates(urls.listenClient(), tls),
         messageBytesMax,
         flags.isOn("enable-pprof"),
         console(flags, urls));
+  }
+
+  private static HostNames hostNames(Flags flags, Urls urls) {
+    List<String> names = new ArrayList<>(flags.list("host-whitelist"));
+    flags.list("cors").forEach(origin -> names.add(HostNames.ofOrigin(origin)));
+    Stream.of(
+            urls.listenWithClientTls(),
+            urls.advertiseClient(),
+            urls.listenPeer(),
+            urls.advertisePeer())
+        .flatMap(List::stream)
+        .forEach(url -> names.add(MemberUrls.host(url)));
+    return new HostNames(names);
+  }
+
+  private static Certificates certificates(List<URI> urls, TlsFlags tls) {
+    if (!tls.requiresClientCertificate() || urls.stream().noneMatch(MemberUrls::isTls)) {
+      return Certificates.NONE;
+    }
+    return urls.stream().allMatch(MemberUrls::isTls)
+        ? Certificates.ON_ALL_URLS
+        : Certificates.ON_SOME_URLS;
   }
 
   private static ConsoleLocation console(Flags flags, Urls urls) {

@@ -2,6 +2,7 @@ package io.balsa.kv.server.peer;
 
 import com.google.gson.JsonArray;
 import io.balsa.kv.etcd.EtcdSchema;
+import io.balsa.kv.http.HostNames;
 import io.balsa.kv.http.VersionEndpoint;
 import io.balsa.kv.proto.members.MembersRequest;
 import io.balsa.kv.proto.members.MembersResponse;
@@ -9,6 +10,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.transport.netty.HttpResponder;
 import io.balsa.raft.transport.netty.UnknownPeerHandler;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves {@code /version} and {@code /members} on the peer port, and recognizes peers that run etcd. Thread-safe. */
@@ -22,13 +24,16 @@ public final class PeerHttp implements HttpResponder {
   private static final String TEXT = "Content-Type: text/plain; charset=utf-8";
 
   private final UnknownPeerHandler queries;
+  private final HostNames names;
 
-  PeerHttp(UnknownPeerHandler queries) {
+  PeerHttp(UnknownPeerHandler queries, HostNames names) {
+    this.names = names;
     this.queries = queries;
   }
 
   @Override
-  public CompletableFuture<Bytes> respond(String method, String target) {
+  public CompletableFuture<Bytes> respond(
+      String method, String target, Map<String, String> headers) {
     String path = target.replaceFirst("^https?://[^/]*", "").replaceFirst("[?].*", "");
     if (path.equals("/raft") || path.startsWith("/raft/")) {
       // Send no response to etcd's Raft requests, because etcd concludes from some status codes
@@ -36,7 +41,12 @@ public final class PeerHttp implements HttpResponder {
       return CompletableFuture.failedFuture(
           new IllegalStateException("the peer runs etcd, but " + ETCD_ADVICE));
     }
-    return reply(method, path).thenApply(reply -> reply.encode(!method.equals("HEAD")));
+    CompletableFuture<Reply> answer =
+        names.isForeign(headers::get)
+            ? CompletableFuture.completedFuture(
+                new Reply("421 Misdirected Request", List.of(TEXT), "unknown host name\n"))
+            : reply(method, path);
+    return answer.thenApply(reply -> reply.encode(!method.equals("HEAD")));
   }
 
   private CompletableFuture<Reply> reply(String method, String path) {

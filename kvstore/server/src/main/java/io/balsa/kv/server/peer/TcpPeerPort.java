@@ -73,7 +73,7 @@ public final class TcpPeerPort implements PeerPort {
             .clusterId(clusterId)
             .names(names)
             .bind(MemberUrls.endpoint(listen))
-            .httpResponder(new PeerHttp(unknownPeers))
+            .httpResponder(new PeerHttp(unknownPeers, config.http().names()))
             .reusePort(config.reusePort())
             .compression(config.peerCompression())
             .outboundBytesMax(config.memory().bytes(Part.SEND_QUEUES))

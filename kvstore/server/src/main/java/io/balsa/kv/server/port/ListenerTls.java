@@ -30,7 +30,8 @@ public record ListenerTls(TlsContexts contexts, boolean isOptional) {
       return List.of();
     }
     List<ChannelHandler> handlers = new ArrayList<>(List.of(handshakes));
-    CertificateWatch.of(tls.contexts, true).ifPresent(watch -> handlers.addFirst(watch.endAtExpiry()));
+    CertificateWatch.of(tls.contexts, true)
+        .ifPresent(watch -> handlers.addFirst(watch.endAtExpiry()));
     SslContext current = tls.contexts.server();
     handlers.addFirst(
         tls.isOptional ? new OptionalSslHandler(current) : current.newHandler(connection.alloc()));

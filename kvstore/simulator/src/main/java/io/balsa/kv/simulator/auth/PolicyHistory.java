@@ -65,7 +65,7 @@ final class PolicyHistory implements MemberListener {
 
           @Override
           public void onRestored() {
- sessions.values().forEach(token -> token.onRestored(process));
+            sessions.values().forEach(token -> token.onRestored(process));
             compare(process, state);
           }
         });

@@ -106,7 +106,9 @@ public final class CertificateWatch extends ChannelInboundHandlerAdapter {
         nextExpiry = acceptedBy.nextExpiry(chain, acceptedAt);
       }
       if (serials.stream().anyMatch(verifier::isRevoked)) {
-        close(context, CertificateNames.describe(chain(context).getFirst().fields()) + " was revoked");
+        close(
+            context,
+            CertificateNames.describe(chain(context).getFirst().fields()) + " was revoked");
       } else if (!verifier.hasAuthoritiesOf(acceptedBy)
           || (endsAtExpiry && verifier.now().isAfter(nextExpiry))) {
         checkPath(verifier, chain(context));
@@ -152,7 +154,8 @@ public final class CertificateWatch extends ChannelInboundHandlerAdapter {
       timer.cancel(false);
     }
     tls.onDisconnected(context.channel().remoteAddress(), reason);
-    // The channel's close passes the protocol's handlers, which may wait for open streams. The context's doesn't.
+    // The channel's close passes the protocol's handlers, which may wait for open streams. The
+    // context's doesn't.
     var _ = context.channel().close();
     var _ = context.executor().schedule(() -> context.close(), GRACE_MILLIS, TimeUnit.MILLISECONDS);
   }

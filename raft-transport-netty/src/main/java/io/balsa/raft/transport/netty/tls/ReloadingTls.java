@@ -71,8 +71,8 @@ public final class ReloadingTls implements TlsContexts {
         CertificatesInUse certificates,
         Optional<SslContext> server,
         Supplier<SslContext> clientFactory,
- Supplier<CertificateVerifier> verifierFactory) {
- this.verifierFactory = verifierFactory;
+        Supplier<CertificateVerifier> verifierFactory) {
+      this.verifierFactory = verifierFactory;
       this.files = files;
       this.identity = identity;
       this.certificates = certificates;
@@ -253,7 +253,7 @@ public final class ReloadingTls implements TlsContexts {
             factory.inUse(),
             server.map(factory::server),
             () -> factory.client(client),
- factory::verifier);
+            factory::verifier);
     loaded.identity.ifPresent(own ->
         log.info(
             "using TLS {}, valid until {} (implementation: {})",

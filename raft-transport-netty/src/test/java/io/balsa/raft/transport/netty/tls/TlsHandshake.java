@@ -39,12 +39,13 @@ final class TlsHandshake {
   }
 
   /** @param host the host name for which the server's certificate must be valid */
-  TlsHandshake(TlsContexts clientSide, TlsContexts serverSide, String host, ChannelHandler... ofServer) {
+  TlsHandshake(
+      TlsContexts clientSide, TlsContexts serverSide, String host, ChannelHandler... ofServer) {
     client = clientSide.client().newHandler(ByteBufAllocator.DEFAULT, host, 2380);
     server = serverSide.server().newHandler(ByteBufAllocator.DEFAULT);
     EmbeddedChannel clientChannel = new EmbeddedChannel(client, clientError);
     serverChannel = new EmbeddedChannel(server, serverError);
- serverChannel.pipeline().addLast(ofServer);
+    serverChannel.pipeline().addLast(ofServer);
     boolean moved = true;
     while (moved) {
       moved = move(clientChannel, serverChannel) | move(serverChannel, clientChannel);
