@@ -226,18 +226,19 @@ final class AccessTableTest {
     for (Row row : rows) {
       RawCall late =
           Objects.requireNonNull(withoutRequest.get(row)).send(row.request()).halfClose();
-      outcomes.put(row.method() + ", late request", outcome(row, late));
+      outcomes.put(row.method() + ", late request", outcome(row, late, loss));
       if (withRequest.containsKey(row)) {
         outcomes.put(
-            row.method() + ", late half-close", outcome(row, withRequest.get(row).halfClose()));
+            row.method() + ", late half-close",
+            outcome(row, withRequest.get(row).halfClose(), loss));
       }
     }
     outcomes.values().removeIf(outcome -> outcome.matches(REFUSAL));
     assertThat(outcomes).as("calls that weren't refused").isEmpty();
   }
 
-  private static String outcome(Row row, RawCall call) throws Exception {
-    if (row.method().equals(WATCH)) {
+  private static String outcome(Row row, RawCall call, Loss loss) throws Exception {
+    if (row.method().equals(WATCH) && loss != Loss.LOGGED_OUT) {
       return call.next(WATCH_RESPONSE).getCancelReason();
     }
     return call.next() instanceof Status status ? status.toString() : "a response";

@@ -157,6 +157,10 @@ public final class CertificateWatch extends ChannelInboundHandlerAdapter {
     // The channel's close passes the protocol's handlers, which may wait for open streams. The
     // context's doesn't.
     var _ = context.channel().close();
-    var _ = context.executor().schedule(() -> context.close(), GRACE_MILLIS, TimeUnit.MILLISECONDS);
+    Runnable force =
+        () -> {
+          var _ = context.close();
+        };
+    var _ = context.executor().schedule(force, GRACE_MILLIS, TimeUnit.MILLISECONDS);
   }
 }
