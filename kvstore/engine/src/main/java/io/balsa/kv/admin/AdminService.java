@@ -82,6 +82,7 @@ final class AdminService {
                     ? Redaction.forRoot(views)
                     : Redaction.forUser(views))
                 .setHeader(header(context.state().events().currentRevision()))
+                .setRaftClusterId(context.node().identity().cluster())
                 .build());
   }
 
@@ -106,7 +107,11 @@ final class AdminService {
     return collector
         .status()
         .whenComplete((views, failure) -> publicCalls.release())
-        .thenApply(views -> Redaction.forPublic(views).setHeader(header(0)).build());
+        .thenApply(views ->
+            Redaction.forPublic(views)
+                .setHeader(header(0))
+                .setRaftClusterId(context.node().identity().cluster())
+                .build());
   }
 
   private CompletableFuture<MoveLeaderResponse> moveLeader(MoveLeaderRequest request, Call call) {

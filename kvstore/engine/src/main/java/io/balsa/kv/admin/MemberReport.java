@@ -79,6 +79,7 @@ final class MemberReport {
             .setStartedUnixMs(startedMillis)
             .setUptimeMs((member.runtime().nanoTime() - startedNanos) / 1_000_000)
             .setIsStarting(member.fitness().state() == Fitness.State.STARTING)
+            .setIsDisplaced(member.fitness().state() == Fitness.State.DISPLACED)
             .setLeaderlessMs(elections.leaderless().toMillis())
             .setIsDiskFull(member.node().isDiskFull())
             .setFirstIndex(node.firstIndex())

@@ -12,8 +12,15 @@ import java.util.function.Supplier;
  * one state (decision 82). Thread-safe; doesn't block.
  */
 public final class Fitness {
-  private static final String LOST_MAJORITY =
-      ". If the majority is lost permanently, stop all members, and make a new cluster from the newest data directory with 'balsactl snapshot restore DIR', or from the backup if that is newer";
+  /**
+   * The next step for a member that finds no majority. It advises no restore: the silent members may serve, or have the latest
+   * writes.
+   */
+  public static final String WITHOUT_MAJORITY =
+      "Run 'balsactl doctor' with the endpoints of all members. Only if none of them serves, see docs/store/lost-majority.md";
+
+  private static final String AFTER_DISPLACEMENT =
+      ". Stop the members that report this, and keep all data directories. Mount any missing volume, or follow 'An empty cluster has stopped' in docs/store/replace-member.md";
 
   /** The states of a member. It never returns to {@link #STARTING}. */
   public enum State {
@@ -29,9 +36,11 @@ public final class Fitness {
     /** The member has no leader, although other members have one, or because its history contradicts theirs. */
     CUT_OFF,
     /** Is so far behind the others that its calls time out. */
-    BEHIND;
+    BEHIND,
+    /** The member's cluster has begun empty in the place of an older one. It serves no data, and never leaves this state. */
+    DISPLACED;
 
-    /** Whether the member sends its clients away, because another member is known to serve. */
+    /** Whether the member sends its clients away, because another member is known to serve them better. */
     public boolean isUnfit() {
       return this != STARTING && this != FIT;
     }
@@ -44,6 +53,7 @@ public final class Fitness {
   private final List<Consumer<State>> listeners = new ArrayList<>();
 
   private volatile State state = State.STARTING;
+  private volatile String olderCluster = "";
 
   /** @param raftProblem see {@link io.balsa.raft.RaftNode#problem} */
   public Fitness(Supplier<Optional<String>> raftProblem, Supplier<NodeStatus> status) {
@@ -57,10 +67,16 @@ public final class Fitness {
 
   /** Changes the state, and calls the listeners. */
   public synchronized void set(State next) {
-    if (state != next) {
+    if (state != next && state != State.DISPLACED) {
       state = next;
       listeners.forEach(listener -> listener.accept(next));
     }
+  }
+
+  /** Stops serving for good. */
+  public synchronized void displace(String evidence) {
+    olderCluster = evidence;
+    set(State.DISPLACED);
   }
 
   /** Calls the listener with the current state, and after each change. The listener must not block. */
@@ -85,10 +101,15 @@ public final class Fitness {
 
   /** Explains a state other than FIT. */
   String reason(State cause) {
-    return describe(cause, LOST_MAJORITY);
+    return describe(cause, ". " + WITHOUT_MAJORITY)
+        + (cause == State.DISPLACED ? AFTER_DISPLACEMENT : "");
   }
 
   private String describe(State cause, String adviceWithoutLeader) {
+    if (cause == State.DISPLACED) {
+      return "its cluster began empty in the place of an older one, and has stopped serving: "
+          + olderCluster;
+    }
     NodeStatus node = status.get();
     boolean hasLeader = node.leader().isPresent();
     Optional<String> problem = hasLeader ? Optional.empty() : raftProblem.get();
@@ -101,7 +122,7 @@ public final class Fitness {
           case DISK_FULL -> "its disk is full";
           case CUT_OFF -> "it can't reach the leader that other members follow";
           case BEHIND -> "it has fallen behind the other members";
-          case FIT -> throw new IllegalArgumentException("the member is fit");
+          case FIT, DISPLACED -> throw new IllegalArgumentException(cause.name());
         };
     return "%s (term %d, applied index %d, last index %d%s)%s"
         .formatted(

@@ -56,13 +56,17 @@ public final class ReadinessGate {
     fitness.addListener(this::onChange);
   }
 
-  /** Whether calls may read the state, because this process has caught up with a leader once. */
+  /** Whether calls may read the state, because this process has caught up with a leader of the right cluster once. */
   boolean isOpen() {
-    return fitness.state() != State.STARTING;
+    State state = fitness.state();
+    return state != State.STARTING && state != State.DISPLACED;
   }
 
   /** Delays a call while the member starts. The future completes when the member has caught up, and fails if that takes too long. */
   CompletableFuture<Void> hold(DispatchedCall call, CallTransport transport) {
+    if (fitness.state() == State.DISPLACED) {
+      throw refusal(State.DISPLACED, call.rpc(), transport);
+    }
     CompletableFuture<Void> released = new CompletableFuture<>();
     held.add(released);
     if (isOpen()) {
@@ -78,8 +82,9 @@ public final class ReadinessGate {
     });
     return released.thenRun(() -> {
       held.remove(released);
-      if (!isOpen()) {
-        throw refusal(State.STARTING, call.rpc(), transport);
+      State state = fitness.state();
+      if (state == State.STARTING || state == State.DISPLACED) {
+        throw refusal(state, call.rpc(), transport);
       }
     });
   }
@@ -106,7 +111,9 @@ public final class ReadinessGate {
    * off refuses it. Forwarding it saves the leases of clients that know no other member.
    */
   private static boolean refuses(State state, Rpc rpc) {
-    return rpc.has(Rpc.Trait.RENEWAL) ? state == State.CUT_OFF : state.isUnfit();
+    return rpc.has(Rpc.Trait.RENEWAL)
+        ? state == State.CUT_OFF || state == State.DISPLACED
+        : state.isUnfit();
   }
 
   /**
@@ -115,7 +122,8 @@ public final class ReadinessGate {
    */
   private static boolean mayFinish(State state, Rpc rpc) {
     return switch (rpc) {
-      case SNAPSHOT, RANGE_STREAM -> true; // They read a fixed revision, and can't be resumed.
+      // They read a fixed revision, and can't be resumed.
+      case SNAPSHOT, RANGE_STREAM -> state != State.DISPLACED;
       case RANGE, LOCK, CAMPAIGN -> false;
       // Let a write continue, because no client would retry it. It can still find a leader, or else
       // fails without an effect.

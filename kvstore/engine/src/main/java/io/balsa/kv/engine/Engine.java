@@ -32,6 +32,7 @@ import io.balsa.kv.members.ClusterMembers;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.MembershipFeature;
 import io.balsa.kv.model.ResourceStack;
+import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.admin.HealthReport;
 import io.balsa.kv.proto.admin.MemberDetails;
@@ -119,7 +120,8 @@ public final class Engine {
 
     long tokenHash = config.initialCluster().tokenHash();
     this.membership =
-        new MembershipFeature(context, members, parts.network(), config.memberRules(), tokenHash);
+        new MembershipFeature(
+            context, members, parts.network(), peers, config.memberRules(), tokenHash);
     this.smallest = new ClusterMemory(context, peers, config.memory());
     this.auth =
         new AuthFeature(context, config.auth(), config.memory(), smallest, parts.processors());
@@ -152,10 +154,21 @@ public final class Engine {
             observer,
             admin);
     this.features = Stream.concat(own.stream(), parts.portFeatures().stream()).toList();
+    arrangeEnd(resources);
+  }
+
+  private void arrangeEnd(ResourceStack resources) {
     features.forEach(feature -> resources.add(feature.name(), feature::close));
     resources.add(
         "the wait for readiness",
         () -> ready.completeExceptionally(KvError.SERVER_STOPPED.exception()));
+    var _ = membership.displacement().declared().thenRunAsync(this::onDisplaced, context.timers());
+  }
+
+  /** Also ends the streams of clients in this process, which an unfit member keeps. */
+  private void onDisplaced() {
+    ready.completeExceptionally(new StartupException(context.fitness().problem().orElseThrow()));
+    features.forEach(Feature::endStreams);
   }
 
   private MemberObserver newObserver(EngineParts parts) {
@@ -214,8 +227,8 @@ public final class Engine {
 
   private void onPublished(
       Member self, int priority, boolean hasMoved, @Nullable Throwable failure) {
-    if (ready.isDone()) {
-      return; // The member is being closed, so its features must not start.
+    if (ready.isDone() || membership.displacement().declared().isDone()) {
+      return; // The member will never serve, so its features must not start.
     }
     if (failure == null) {
       features.forEach(Feature::onReady);

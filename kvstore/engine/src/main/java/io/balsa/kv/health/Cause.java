@@ -11,6 +11,9 @@ import java.util.Locale;
  */
 public enum Cause {
   // Faults that stop a member or the writes.
+  EMPTY_CLUSTER(
+      "The cluster of MEMBERS began empty in the place of an older one, and has stopped serving",
+      "Stop MEMBERS, and keep all data directories. If a volume wasn't mounted, mount it, and start again. Otherwise, follow 'An empty cluster has stopped' in docs/store/replace-member.md."),
   DATA_DIFFERS(
       "The members' data differs, and writes are refused",
       "If you have promoted a standby of this cluster, the alarm is intended: move the clients there. Otherwise, replace no member. Stop all, copy their data directories, choose the right one, and restore all members from it with `balsactl snapshot restore DIR`."),
@@ -93,7 +96,7 @@ public enum Cause {
   // Symptoms of the faults above.
   QUORUM_LOST(
       "No majority of the voters is available, so writes fail",
-      "Bring back MEMBERS. Only if they are lost for good, stop all members, and make a new cluster from the newest data directory with `balsactl snapshot restore DIR`. If `balsactl backup status` shows later writes, restore the backup instead."),
+      "Bring back MEMBERS, or ask them: `balsactl doctor --endpoints=URL`. They may still serve, or have the latest writes. Only if you have seen that their data is lost, follow docs/store/lost-majority.md."),
   NO_LEADER(
       "The cluster has no leader, so writes fail",
       "Resolve the other findings first. If there are none, the members' logs say what they wait for."),
@@ -142,7 +145,10 @@ public enum Cause {
       "An upgrade isn't finalized",
       "When you trust the new release, run `balsactl upgrade finalize`. It can't be undone."),
 
-  // A fault that only a client can observe, and no member.
+  // Faults that only a client can observe, and no member.
+  OTHER_CLUSTER(
+      "An endpoint belongs to another cluster",
+      "Take that endpoint out of the clients' lists. If its member should be in this cluster, stop it, keep its data directory, and follow docs/store/replace-member.md."),
   ENDPOINT_UNREACHABLE(
       "An endpoint doesn't answer this client",
       "If its member runs, check --listen-client-urls, and open the client port (usually 2379) in the firewall or network policy.");

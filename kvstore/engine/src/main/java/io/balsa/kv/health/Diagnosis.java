@@ -21,6 +21,14 @@ public final class Diagnosis {
     Findings findings = new Findings();
     // A rule omits the symptoms that the findings of earlier rules explain.
     new ProcessRules(views, findings).check();
+    if (findings.has(Cause.EMPTY_CLUSTER)) {
+      // The remedies of other findings would treat this cluster as the one to keep.
+      return HealthReport.newBuilder()
+          .setSeverity(Severity.CRITICAL)
+          .setSummary("this cluster has stopped serving")
+          .addFindings(findings.ranked().getFirst())
+          .build();
+    }
     new CertificateRules(views, findings).check();
     new ReachabilityRules(views, findings).check();
     new LinkRules(views, findings).check();

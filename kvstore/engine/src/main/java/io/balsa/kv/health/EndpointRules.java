@@ -1,11 +1,13 @@
 package io.balsa.kv.health;
 
 import io.balsa.kv.proto.admin.ClusterStatusResponse;
+import io.balsa.kv.proto.admin.Finding;
 import io.balsa.kv.proto.admin.HealthReport;
 import io.balsa.kv.proto.admin.Severity;
 import java.util.List;
+import java.util.stream.Collectors;
 
-/** Judges what only a client can observe: the endpoints that don't answer it. Pure and thread-safe. */
+/** Judges what only a client can observe: the endpoints that don't answer it, or belong to another cluster. Pure and thread-safe. */
 public final class EndpointRules {
   /** An endpoint that has returned no report. */
   public interface Failure {
@@ -16,7 +18,57 @@ public final class EndpointRules {
     String remedy();
   }
 
+  /** The status of another cluster, and the endpoints that belong to it. */
+  public record OtherCluster(List<String> urls, ClusterStatusResponse status) {}
+
   private EndpointRules() {}
+
+  /** Returns whether the status says that its cluster has stopped for an older one. */
+  public static boolean isDisplaced(ClusterStatusResponse status) {
+    return has(status, Cause.EMPTY_CLUSTER);
+  }
+
+  /** Returns whether {@link #addClusters} has added any to the status. */
+  public static boolean spansClusters(ClusterStatusResponse status) {
+    return has(status, Cause.OTHER_CLUSTER);
+  }
+
+  private static boolean has(ClusterStatusResponse status, Cause cause) {
+    return status.getHealth().getFindingsList().stream()
+        .anyMatch(finding -> finding.getCause().equals(cause.label()));
+  }
+
+  /**
+   * Returns the status with a finding that reports on the other clusters. It is critical if one of them serves, because a client with
+   * these endpoints then sees two stores.
+   */
+  public static ClusterStatusResponse addClusters(
+      ClusterStatusResponse status, List<OtherCluster> others) {
+    Findings findings = new Findings();
+    for (OtherCluster other : others) {
+      HealthReport report = other.status().getHealth();
+      String detail =
+          report.getFindingsList().stream()
+              .map(finding -> " %s [%s].".formatted(finding.getSummary(), finding.getCause()))
+              .collect(
+                  Collectors.joining(
+                      "",
+                      "%s: cluster %x reports %s: %s."
+                          .formatted(
+                              String.join(", ", other.urls()),
+                              other.status().getHeader().getClusterId(),
+                              report.getSeverity(),
+                              report.getSummary()),
+                      ""));
+      Findings.Evidence evidence = findings.add(Cause.OTHER_CLUSTER, List.of(), detail);
+      if (isDisplaced(other.status())) {
+        evidence.remedy(report.getFindings(0).getRemedy());
+      } else {
+        evidence.criticalIf(other.status().getLeader() != 0);
+      }
+    }
+    return append(status, findings);
+  }
 
   /** Returns the status with a further finding, unless its report already explains all failures. */
   public static ClusterStatusResponse amend(
@@ -31,11 +83,16 @@ public final class EndpointRules {
         evidence.remedy(cause.finding(Severity.WARNING, List.of()).getRemedy());
       }
     }
-    // Append the finding instead of sorting it in, because a member of another release may report
-    // causes whose rank is unknown here.
-    HealthReport.Builder report = status.getHealth().toBuilder().addAllFindings(findings.ranked());
-    if (findings.has(cause) && report.getSeverity() == Severity.OK) {
-      report.setSeverity(Severity.WARNING);
+    return append(status, findings);
+  }
+
+  /** Doesn't sort the findings in, because a member of another release may report causes whose rank is unknown here. */
+  private static ClusterStatusResponse append(ClusterStatusResponse status, Findings findings) {
+    HealthReport.Builder report = status.getHealth().toBuilder();
+    for (Finding finding : findings.ranked()) {
+      report
+          .addFindings(finding)
+          .setSeverityValue(Math.max(report.getSeverityValue(), finding.getSeverityValue()));
     }
     return status.toBuilder().setHealth(report).build();
   }

@@ -3,7 +3,7 @@ package io.balsa.kv.health;
 import io.balsa.kv.proto.admin.ProcessObservation;
 import java.time.Duration;
 
-/** Judges each member's CPU time, heap, file descriptors, last exit and last repair. */
+/** Judges each member's CPU time, heap, file descriptors, last exit and last repair, and whether it has stopped serving for good. */
 record ProcessRules(Views views, Findings findings) {
   private static final double THROTTLED_MAX = 0.25;
   private static final double HEAP_MAX = 0.85;
@@ -21,6 +21,9 @@ record ProcessRules(Views views, Findings findings) {
 
   void check() {
     for (View member : views.members()) {
+      if (member.details().getIsDisplaced()) {
+        findings.add(Cause.EMPTY_CLUSTER, member, member.details().getProblem()).critical();
+      }
       if (member.answers()) {
         checkResources(member, member.observed().getProcess());
         checkHistory(member, member.observed().getProcess());

@@ -5,6 +5,7 @@ import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerNetwork;
 import java.util.concurrent.CompletableFuture;
 
@@ -16,11 +17,13 @@ public final class MembershipFeature implements Feature {
   private final PeerPortService peerPort;
   private final MemberRemovals removals;
   private final ClusterService service;
+  private final Displacement displacement;
 
   public MembershipFeature(
       MemberContext context,
       ClusterMembers members,
       PeerNetwork network,
+      PeerCalls peers,
       ClusterService.Rules rules,
       long tokenHash) {
     this.changer = new MemberChanger(context, rules, network);
@@ -34,6 +37,7 @@ public final class MembershipFeature implements Feature {
         .node()
         .onRemoved(() -> {}); // The listener above ends the member, so the node needn't warn.
     this.service = new ClusterService(context, members, changer);
+    this.displacement = new Displacement(context, peers);
   }
 
   /** Stores this member's name, priority and client URLs, and its peer URLs if it has moved. Completes only after a read barrier. */
@@ -48,6 +52,10 @@ public final class MembershipFeature implements Feature {
 
   public PeerPortService peerPort() {
     return peerPort;
+  }
+
+  public Displacement displacement() {
+    return displacement;
   }
 
   public CompletableFuture<Void> removed() {

@@ -2,6 +2,7 @@ package io.balsa.kv.members;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.kv.api.KvException;
+import io.balsa.kv.call.Fitness;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.members.MembersRequest;
 import io.balsa.kv.proto.members.MembersResponse;
@@ -69,16 +70,27 @@ public final class PeerPortService {
       if (failure != null) {
         throw new CompletionException(KvException.unwrap(failure).getMessage(), failure);
       }
-      MemberList list = members.list();
       return Bytes.wrap(
-          MembersResponse.newBuilder()
-              .setClusterId(context.clusterId())
-              .setRaftClusterId(context.node().identity().cluster())
-              .setTokenHash(tokenHash)
-              .addAllMembers(list.members())
-              .addAllRemovedIds(list.removed().stream().map(MemberId::value).toList())
-              .build()
-              .toByteArray());
+          describe(context.fitness().state() != Fitness.State.STARTING).toByteArray());
     });
+  }
+
+  /** Returns this member's own answer, for a caller that knows that it has caught up. */
+  public MembersResponse describeCaughtUp() {
+    return describe(true);
+  }
+
+  private MembersResponse describe(boolean hasCaughtUp) {
+    MemberList list = members.list();
+    MembersResponse.Builder answer =
+        MembersResponse.newBuilder()
+            .setClusterId(context.clusterId())
+            .setRaftClusterId(context.node().identity().cluster())
+            .setTokenHash(tokenHash)
+            .setIsDisplaced(context.fitness().state() == Fitness.State.DISPLACED)
+            .addAllMembers(list.members())
+            .addAllRemovedIds(list.removed().stream().map(MemberId::value).toList());
+    long revision = context.state().events().currentRevision();
+    return (hasCaughtUp || revision > 1 ? answer.setRevision(revision) : answer).build();
   }
 }

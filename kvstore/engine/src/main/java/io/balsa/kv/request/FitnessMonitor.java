@@ -157,7 +157,7 @@ public final class FitnessMonitor implements Feature {
     servedAt = start;
     waitingSince = null;
     outdoneSince = null;
-    if (fitness.state().isUnfit()) {
+    if (fitness.state().isUnfit() && fitness.state() != State.DISPLACED) {
       timelyProbes = waitedNanos < requestTimeoutNanos ? timelyProbes + 1 : 0;
       if (timelyProbes >= PROBES_TO_RECOVER) {
         log.info("this member has caught up, and serves clients again");
@@ -198,6 +198,9 @@ public final class FitnessMonitor implements Feature {
   }
 
   private void judge() {
+    if (fitness.state() == State.DISPLACED) {
+      return;
+    }
     long now = runtime.nanoTime();
     if (node.status().leader().isPresent()) {
       leaderSeenAt = now;

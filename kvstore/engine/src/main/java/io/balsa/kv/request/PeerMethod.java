@@ -20,6 +20,7 @@ import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.proto.admin.MemberLogLevel;
 import io.balsa.kv.proto.admin.Probe;
 import io.balsa.kv.proto.peer.DiskReport;
+import io.balsa.kv.proto.peer.DisplacementNotice;
 import io.balsa.kv.proto.peer.MemoryLimits;
 import io.balsa.kv.proto.peer.StateHashResponse;
 
@@ -70,6 +71,10 @@ public record PeerMethod<Q extends Message, R extends Message>(
   /** Returns the nanoseconds since the member could last serve a linearizable read. Fails unless the member is fit. */
   public static final PeerMethod<Empty, Int64Value> LAST_SERVED =
       new PeerMethod<>("LastServed", Empty.parser(), Int64Value.parser());
+
+  /** Tells a member that its cluster must stop serving. */
+  public static final PeerMethod<DisplacementNotice, Empty> DISPLACED =
+      new PeerMethod<>("Displaced", DisplacementNotice.parser(), Empty.parser());
 
   /** Returns the member's wall clock, in milliseconds since 1970. */
   public static final PeerMethod<Probe, Int64Value> CLOCK =

@@ -100,7 +100,7 @@ public final class EmbeddedMember implements AutoCloseable {
               .formatted(timeout.toSeconds()),
           e);
     } catch (ExecutionException e) {
-      throw new IllegalStateException("the member has stopped", e.getCause());
+      throw new IllegalStateException("the member has stopped: " + e.getMessage(), e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while waiting for the member", e);

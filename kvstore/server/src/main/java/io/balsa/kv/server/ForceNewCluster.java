@@ -59,16 +59,6 @@ final class ForceNewCluster {
 
   private ForceNewCluster() {}
 
-  /** Throws a {@link StartupException} if the flag is set. For a data directory that contains no member. */
-  static void rejectFlag(ServerConfig config) {
-    if (config.forceNewCluster()) {
-      throw new StartupException(
-          "--force-new-cluster: the data directory "
-              + config.dataDir()
-              + " contains no member. Remove the flag to bootstrap a new cluster");
-    }
-  }
-
   /** Applies {@code --force-new-cluster} if it is set, which gives the directory the identity of a new cluster. */
   static void apply(
       ServerConfig config,

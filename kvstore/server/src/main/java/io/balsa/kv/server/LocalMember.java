@@ -25,9 +25,9 @@ import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.kv.server.directory.VersionFile;
 import io.balsa.kv.server.observe.Surroundings;
 import io.balsa.kv.server.peer.PeerPort;
+import io.balsa.kv.server.peer.RaftTransport;
 import io.balsa.kv.server.peer.UnknownPeers;
 import io.balsa.kv.server.pod.PodReconciler;
-import io.balsa.kv.server.pod.PodStart;
 import io.balsa.kv.state.ApplyHooks;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
@@ -91,23 +91,15 @@ public final class LocalMember {
       Function<ResourceStack, Frontend> frontends) {
     try (ResourceStack starting = new ResourceStack()) {
       RaftRuntime runtime = environment.runtime(starting);
-      Optional<PodStart> pod =
-          config
-              .pods()
-              .map(pods ->
-                  new PodStart(
-                      config,
-                      environment.statefulSet(pods.set()),
-                      runtime,
-                      environment.peerPort(config)));
-      pod.ifPresent(start -> start.reuseIfRemoved(environment.disk()));
+      MemberStart start = new MemberStart(config, environment, runtime);
+      start.reuseRemovedVolume();
       SelfRepair repair = new SelfRepair(config, environment, runtime, SelfRepair.TIMEOUT);
       repair.resume();
       try {
-        return openOnce(config, environment, pod, frontends);
+        return openOnce(config, environment, start, frontends);
       } catch (StartupException e) {
         repair.repairAfter(e);
-        return openOnce(config, environment, pod, frontends);
+        return openOnce(config, environment, start, frontends);
       }
     } catch (UnsupportedFormatException e) {
       throw new StartupException(String.valueOf(e.getMessage()), e);
@@ -117,11 +109,11 @@ public final class LocalMember {
   private static LocalMember openOnce(
       ServerConfig config,
       MemberEnvironment environment,
-      Optional<PodStart> pod,
+      MemberStart start,
       Function<ResourceStack, Frontend> frontends) {
     ResourceStack resources = new ResourceStack();
     try {
-      LocalMember member = new LocalMember(config, environment, pod, frontends, resources);
+      LocalMember member = new LocalMember(config, environment, start, frontends, resources);
       member.directory.markRunning(true);
       return member;
     } catch (StorageException | InvalidConfigException | NodeStoppedException e) {
@@ -137,51 +129,18 @@ public final class LocalMember {
   private LocalMember(
       ServerConfig config,
       MemberEnvironment environment,
-      Optional<PodStart> pod,
+      MemberStart start,
       Function<ResourceStack, Frontend> frontends,
       ResourceStack resources) {
     this.config = config;
     this.environment = environment;
     this.resources = resources;
-    EtcdFiles etcd = new EtcdFiles(environment.disk(), config.dataDir(), config.storage().walDir());
-    Optional<MemberIdentity> owner =
-        DataDirectory.findIdentity(environment.disk(), config.dataDir())
-            .filter(identity -> !etcd.areNewer());
-    owner.ifPresent(identity -> rejectConflict(config, identity));
     this.frontend = frontends.apply(resources);
-    PeerPort peerPort = environment.peerPort(config);
-    // As in etcd, the flags that describe the cluster matter only at the first start. The peer port
-    // is bound after the bootstrap. If it were bound earlier, the queries of other initial members
-    // would time out instead of failing immediately.
-    MemberIdentity identity =
-        owner
-            .or(new EtcdConversion(config, environment, etcd)::run)
-            .orElseGet(() ->
-                pod.isPresent()
-                    ? pod.get().identify()
-                    : MemberBootstrap.identify(config, environment, peerPort));
-    Runnable releasePeerPort = peerPort.reserve();
-    resources.add("the socket for peers", releasePeerPort);
-    this.directory =
-        DataDirectory.open(
-            environment.disk(), config.dataDir(), identity, config.storage().walDir());
-    resources.add("the data directory", directory::close);
-    pod.ifPresent(start -> start.rejectForcingRecordedCluster(directory.identity()));
-    if (config.forceNewCluster() || !etcd.areCurrent()) {
-      etcd.markOutdated();
-    }
-    frontend.createFiles();
+    MemberStart.Prepared prepared = start.prepare(frontend::createFiles, resources);
+    this.directory = prepared.directory();
+    this.addresses = prepared.addresses();
     this.runtime = environment.runtime(resources);
-    ForceNewCluster.apply(config, directory, environment, runtime);
-    releasePeerPort.run(); // The transport binds the same port again.
-    if (owner.isPresent()) {
-      new TentativeIdentity(config, directory.identity(), peerPort)
-          .correct(directory, environment, runtime);
-    }
-    directory.warnOfKeptData();
-    this.addresses = new MemberLocation(config, directory, runtime, peerPort).arrive();
-    pod.ifPresent(start -> start.claim(directory));
-    this.engine = createEngine(peerPort, etcd);
+    this.engine = createEngine(start.peerPort(), prepared);
     engine.context().node().setMetrics(raftMetrics(frontend.measure(engine)));
     if (config.consistency().atStart()) {
       engine.checkData();
@@ -190,8 +149,7 @@ public final class LocalMember {
       directory.forgetDamage(); // The operator vouches for the data, which could be opened.
     }
     engine.start();
-    stopIfFails(
-        new TentativeIdentity(config, directory.identity(), peerPort).watch(engine.context()));
+    stopIfFails(start.review(engine.context(), directory));
     completeWhenStopped();
     this.reconciler = config.pods().map(this::reconcile);
     Runnable stopAccepting = frontend.serve(engine);
@@ -205,26 +163,7 @@ public final class LocalMember {
     return new PodReconciler(pods, environment.statefulSet(pods.set()), engine, resources);
   }
 
-  /**
-   * Rejects flags that clearly belong to another member or cluster. Ignores all other differences from the flags of the
-   * first start.
-   */
-  private static void rejectConflict(ServerConfig config, MemberIdentity owner) {
-    Optional<String> conflict =
-        config.joinsExisting() || config.discovery().isPresent() || config.pods().isPresent()
-            ? Optional.empty()
-            : owner.conflictWith(config.initialCluster(), config.name());
-    if (conflict.isPresent()) {
-      throw new StartupException(
-          "the data directory "
-              + config.dataDir()
-              + " belongs to another "
-              + conflict.get()
-              + ". Correct the flags; if they are right, add --initial-cluster-state=existing");
-    }
-  }
-
-  private Engine createEngine(PeerPort peerPort, EtcdFiles etcd) {
+  private Engine createEngine(PeerPort peerPort, MemberStart.Prepared prepared) {
     MemberIdentity self = directory.identity();
     ClientMemory memory =
         config.tuning().clients(ClientMemory.of(config.memory(), runtime::nanoTime));
@@ -251,7 +190,9 @@ public final class LocalMember {
         .list()
         .member(self.member())
         .ifPresent(member -> warnIfSchemesDiffer(self.member(), addresses.urlsOf(member)));
-    RaftNode<KvResult> node = createNode(state, addresses.forRaft(peers.transport()), etcd);
+    RaftTransport transport = new RaftTransport(peers.transport(), addresses.overridesLog());
+    RaftNode<KvResult> node = createNode(state, transport, prepared.etcd());
+    CompletableFuture<OlderClusterSearch> search = new CompletableFuture<>();
     node.addListener(status -> names.learn(new MemberList(status.membership()).members()));
     EngineParts parts =
         new EngineParts(
@@ -272,17 +213,24 @@ public final class LocalMember {
             config.consistency().pause(),
             frontend.measurePeers(self.member(), peers.transport()),
             observeSurroundings(peers),
-            () -> known.follow(node),
+            () -> search.join().beforeReady().thenCompose(_ -> known.follow(node)),
             frontend.features());
     Engine created = new Engine(config, parts, resources);
-    unknownPeers.serve(created.membership().peerPort());
+    var _ = created.membership().displacement().declared().thenRun(transport::mute);
+    search.complete(new OlderClusterSearch(config, created, prepared, peerPort, peers));
+    search.join().start(environment.reconnectPause());
+    unknownPeers.serve(created.membership().peerPort(), search.join()::onCall);
+    keepFilesUpToDate(node, known);
+    addresses.follow(created, peers.transport(), known, resources);
+    return created;
+  }
+
+  private void keepFilesUpToDate(RaftNode<KvResult> node, MembersFile known) {
     VersionFile version = directory.versionFile();
     node.addListener(status -> version.raise(status.committedMembership().version()));
     // Record the Raft cluster id no earlier than here, because an empty log that has replaced a
     // lost one may have joined another cluster.
     node.addListener(status -> known.recordCluster(node.identity().cluster()));
-    addresses.follow(created, peers.transport(), known, resources);
-    return created;
   }
 
   /**
@@ -355,7 +303,7 @@ public final class LocalMember {
         new InitialMembersLog(
             self.origin(), config.initialCluster(), config.raft().bootstrapQuorum());
     node.addListener(initialMembers);
-    // An initial member without a cluster bootstraps one, as etcd's flags ask. MemberBootstrap has
+    // An initial member without a cluster bootstraps one, as etcd's flags ask. StartRules has
     // checked that no peer's member list contradicts this.
     if (self.origin().isFounder() && node.identity().cluster() == 0) {
       var _ =
@@ -427,7 +375,7 @@ public final class LocalMember {
             .thenRun(() -> {
               // Mark the directory as removed, except for an initial member that has joined no
               // cluster. After losing its data, it may have wrongly derived the removed id from
-              // its flags; see TentativeIdentity.
+              // its flags; see StartRules.
               if (!directory.identity().origin().isFounder()
                   || engine.context().node().identity().cluster() != 0) {
                 directory.markRemoved();

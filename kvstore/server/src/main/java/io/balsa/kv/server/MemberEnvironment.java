@@ -20,6 +20,7 @@ import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -36,6 +37,11 @@ public interface MemberEnvironment {
         @Override
         public LogStore log(Path dir) {
           return FileLogStore.on(Disk.ofSystemWithoutFlush(), dir, segmentBytes(volume(dir)));
+        }
+
+        @Override
+        public Duration reconnectPause() {
+          return Duration.ZERO;
         }
       };
 
@@ -71,6 +77,11 @@ public interface MemberEnvironment {
 
   default PeerPort peerPort(ServerConfig config) {
     return new TcpPeerPort(config);
+  }
+
+  /** Returns the time within which a running member calls a peer port that has opened: the transport retries once a second. */
+  default Duration reconnectPause() {
+    return Duration.ofMillis(1_100);
   }
 
   default StatefulSetApi statefulSet(String name) {

@@ -16,7 +16,6 @@ import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -101,7 +100,8 @@ final class MemberLocation {
           ? !now.urls().equals(before.urls())
           : !now.listening().equals(before.listening())) {
         rejectOtherMembersFlags();
-        if (isAlone() || (configured().isPresent() && isDeclared(config, before.advertised()))) {
+        if (isAlone()
+            || (configured().isPresent() && config.urls().hasMovedFrom(before.advertised()))) {
           isConfined |= configured().isPresent();
         } else {
           now = findMemberUpdate(before).orElseThrow(() -> undeclared(before));
@@ -119,11 +119,6 @@ final class MemberLocation {
     } catch (IOException e) {
       throw DataDirectory.unusable(directory.path(), e);
     }
-  }
-
-  /** Returns whether the flags declare a move from these peer URLs. */
-  static boolean isDeclared(ServerConfig config, List<String> formerUrls) {
-    return !Collections.disjoint(formerUrls, MemberUrls.texts(config.urls().movedFrom()));
   }
 
   /**
@@ -162,7 +157,7 @@ final class MemberLocation {
     Place place = placeAt(listed.getPeerURLsList());
     return MemberList.isStarted(listed)
             || isAmongStrangers()
-            || isDeclared(config, place.advertised())
+            || config.urls().hasMovedFrom(place.advertised())
         ? place
         : configured().orElse(place);
   }

@@ -117,11 +117,6 @@ final class PeerAddresses {
         .toList();
   }
 
-  /** Returns the transport for Raft. After a move, {@link #follow} sets its endpoints instead of Raft. */
-  Transport forRaft(Transport transport) {
-    return overridesLog() ? new ConfinedTransport(transport) : transport;
-  }
-
   /**
    * After a move, keeps the transport's endpoints up to date. Returns to the URLs in the member list once these agree with the
    * flags.

@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.call.Fitness;
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.model.UserText;
@@ -7,6 +8,7 @@ import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.server.directory.MembersFile;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.PeerPortClient;
@@ -22,6 +24,7 @@ import io.balsa.raft.spi.Transport;
 import io.balsa.raft.transport.netty.UnknownPeerHandler;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -95,15 +98,19 @@ final class SelfRepair {
     if (!isAllowed()) {
       throw new StartupException(
           "%s. To repair this member from the others, start it without --balsa-self-repair=false or --force-new-cluster. %s"
-              .formatted(failure.getMessage(), lastResort()),
+              .formatted(failure.getMessage(), lastResort(self)),
           failure);
     }
     run(self, damage);
   }
 
-  private String lastResort() {
-    return "If no majority can return, make a new cluster from what is readable: 'balsactl snapshot restore %s --data-dir NEW_DIR'"
-        .formatted(UserText.shellWord(config.dataDir()));
+  /** Advises a restore only to the only member. Other members may serve, or have later writes, even if they are silent. */
+  private String lastResort(MemberIdentity self) {
+    Path files = DataDirectory.filesIn(config.dataDir());
+    return new MembersFile(environment.disk(), files, self).list().members().size() > 1
+        ? "Keep this directory. " + Fitness.WITHOUT_MAJORITY
+        : "No other member has the data, so make a new cluster from what is readable: 'balsactl snapshot restore %s --data-dir NEW_DIR'"
+            .formatted(UserText.shellWord(config.dataDir()));
   }
 
   private boolean isAllowed() {
@@ -133,7 +140,7 @@ final class SelfRepair {
           ("the data of this member is damaged (%s), and it can't be repaired automatically: %s. For details, run"
                   + " 'balsactl log verify %s'. If the files were only moved and are back, start once with --balsa-self-repair=false. %s")
               .formatted(
-                  damage, e.getMessage(), UserText.shellWord(config.dataDir()), lastResort()),
+                  damage, e.getMessage(), UserText.shellWord(config.dataDir()), lastResort(self)),
           e);
     }
   }

@@ -3,10 +3,10 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
-import io.balsa.kv.server.peer.TcpPeerPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -32,33 +32,27 @@ final class FailedStartTest {
   }
 
   @Test
-  void interruptEndsTheWaitForASilentMember() throws IOException {
-    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+  void interruptEndsTheWaitForASilentMember(@TempDir Path dir) throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+        ResourceStack resources = new ResourceStack()) {
       ServerConfig config =
           config(
               "--name=a",
+              "--data-dir=" + dir,
               "--initial-cluster=a=http://localhost:2380,b=http://127.0.0.1:"
                   + silent.getLocalPort());
-      TcpPeerPort port = new TcpPeerPort(config);
+      MemberStart start =
+          new MemberStart(
+              config, MemberEnvironment.SYSTEM, MemberEnvironment.SYSTEM.runtime(resources));
       Thread.currentThread().interrupt();
       try {
-        assertThatThrownBy(() -> MemberBootstrap.identify(config, MemberEnvironment.SYSTEM, port))
+        assertThatThrownBy(() -> start.prepare(() -> {}, resources))
             .isInstanceOf(StartupException.class)
             .hasCauseInstanceOf(InterruptedException.class);
       } finally {
         assertThat(Thread.interrupted()).isTrue();
       }
     }
-  }
-
-  @Test
-  void refillWithoutPeersCreatesNoEmptyCluster() {
-    ServerConfig config = config("--balsa-refill-empty-directory");
-
-    assertThatThrownBy(() ->
-            MemberBootstrap.identify(config, MemberEnvironment.SYSTEM, new TcpPeerPort(config)))
-        .isInstanceOf(StartupException.class)
-        .hasMessageContaining("lists no other member");
   }
 
   private static ServerConfig config(String... flags) {

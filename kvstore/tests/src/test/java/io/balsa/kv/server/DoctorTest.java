@@ -140,15 +140,16 @@ final class DoctorTest {
 
   @Test
   @Order(2)
-  void endpointsOfDifferentClustersGetNoReport() {
+  void endpointsOfTwoWorkingClustersAreCritical() {
     try (Cluster other = TestClusters.start(dir.resolve("other"), 1)) {
       Ctl result = ctl("doctor --endpoints=" + other.member(0).clientUrl() + AS_ROOT);
 
-      assertThat(result.exitCode()).isEqualTo(3);
-      assertThat(result.err()).contains("belongs to the cluster");
+      assertThat(result.exitCode()).isEqualTo(2);
+      assertThat(result.out())
+          .contains("3 of 3 voters work", "[other-cluster]", "1 of 1 voters work");
       assertThat(ctl("doctor --endpoints=" + other.member(0).clientUrl()).exitCode())
           .as("without a user")
-          .isEqualTo(3);
+          .isEqualTo(2);
     }
   }
 

@@ -84,7 +84,9 @@ final class ReadinessGateTest {
                           "{\"key\":\"aw==\",\"serializable\":true}")));
 
       assertThat(json.statusCode()).isEqualTo(503);
-      assertThat(json.body()).contains("waits for a leader", "balsactl snapshot restore");
+      assertThat(json.body())
+          .contains("waits for a leader", "balsactl doctor")
+          .doesNotContain("restore");
       calls.forEach((name, call) -> {
         assertThat(call.join().getCode()).as(name).isEqualTo(Status.Code.UNAVAILABLE);
         assertThat(call.join().getDescription()).as(name).contains(WAITS);

@@ -260,7 +260,7 @@ final class SelfRepairTest {
         .hasMessageContainingAll(
             "has lost its identity",
             "start it without --balsa-self-repair=false",
-            "balsactl snapshot restore");
+            "Keep this directory");
 
     cluster.member(DAMAGED).start();
     assertRepaired();

@@ -73,7 +73,12 @@ public final class HostAdmission {
     this.host = host;
     this.listener = listener;
     this.lane = host.runtime().lane("balsa-bootstrap");
-    this.bootstrap = new Bootstrap(host.config(), host.runtime().secureRandom(), host.now());
+    this.bootstrap =
+        new Bootstrap(
+            host.config(),
+            host.runtime().secureRandom(),
+            host.runtime()::currentTimeMillis,
+            host.now());
     this.state = DirectoryState.unused(host.self(), 0, 0);
   }
 
@@ -290,7 +295,7 @@ public final class HostAdmission {
     warnedAt.values().removeIf(at -> now - at >= WARNING_PAUSE_NANOS);
     if (warnedAt.putIfAbsent(peer, now) == null) {
       log.warn(
-          "{}: ignoring {}, because {}; this host uses {}. Correct the address, or start the wrong host with an empty directory and {}",
+          "{}: ignoring {}, because {}; this host uses {}. Correct the address. If the hosts should be one cluster, either may have the only copy of its data: keep both directories, and start the wrong host with an empty directory and {}",
           host.self(),
           peer,
           reason,

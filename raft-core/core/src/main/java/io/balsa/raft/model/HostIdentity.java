@@ -1,7 +1,7 @@
 package io.balsa.raft.model;
 
 /**
- * The ids of a host's cluster and of its data directory. Both are random, and never change once they are set.
+ * The ids of a host's cluster and of its data directory. Both are unique, and never change once they are set.
  *
  * @param cluster the id that the cluster received at its bootstrap; 0 while the directory belongs to no cluster
  * @param directory the id that the directory received at its first use. A host that loses its disk gets a new one

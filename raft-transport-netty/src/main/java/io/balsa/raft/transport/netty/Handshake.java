@@ -221,6 +221,23 @@ record Handshake(NodeId self, long clusterId, LongSupplier cluster) {
                     + " knows. If it is new, add it; if it was removed, stop it"));
   }
 
+  /** Describes a hello that names a cluster to which this host doesn't belong. */
+  Optional<UnknownPeerHandler.ForeignCall> foreignCall(Hello hello) throws WireFormatException {
+    boolean isForeign =
+        hello.getClusterId() != clusterId
+            || (hello.getCluster() != HostIdentity.NO_CLUSTER
+                && hello.getCluster() != cluster.getAsLong());
+    return isForeign && checkVersions(offerIn(hello)).isEmpty()
+        ? Optional.of(
+            new UnknownPeerHandler.ForeignCall(
+                nodeId(hello.getSender()),
+                nodeId(hello.getReceiver()),
+                hello.getClusterId(),
+                hello.getCluster(),
+                hello.getEndpoint()))
+        : Optional.empty();
+  }
+
   /** Returns empty if the hello offers a supported protocol version, and has the cluster id of this host. */
   Optional<HandshakeRefusal> checkCluster(Hello hello) {
     Optional<HandshakeRefusal> unsupported = checkVersions(offerIn(hello));

@@ -195,6 +195,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void onHello(ChannelHandlerContext context, Hello hello) throws WireFormatException {
+    settings.handshake().foreignCall(hello).ifPresent(settings.unknownPeers()::onForeignCall);
     Optional<HandshakeRefusal> refusal =
         settings
             .handshake()

@@ -34,6 +34,20 @@ public interface UnknownPeerHandler {
     return isOfThisCluster;
   }
 
+  /**
+   * The handshake of a node of another cluster.
+   *
+   * @param receiver the node that the sender expects at this address
+   * @param clusterId the sender's configured id
+   * @param cluster the cluster of the sender's directory, or 0
+   * @param endpoint where the sender claims to listen
+   */
+  record ForeignCall(
+      NodeId sender, NodeId receiver, long clusterId, long cluster, String endpoint) {}
+
+  /** Called for each handshake that names a cluster to which this host doesn't belong, even if this host is blank and accepts it. */
+  default void onForeignCall(ForeignCall call) {}
+
   /** Called each time a peer refuses this host because this host was removed from the cluster permanently. */
   default void onRemoved(NodeId saidBy) {}
 

@@ -6,6 +6,7 @@ import io.balsa.kv.health.EndpointRules;
 import io.balsa.kv.model.RestoredClusterId;
 import io.balsa.kv.proto.admin.ClusterStatusRequest;
 import io.balsa.kv.proto.admin.ClusterStatusResponse;
+import io.balsa.raft.model.HostIdentity;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
@@ -46,7 +47,20 @@ final class StatusQuery implements AutoCloseable {
       return status.getMembersList().stream().filter(one -> one.getError().isEmpty()).count();
     }
 
+    private Answer beside(List<EndpointRules.OtherCluster> others) {
+      return new Answer(url, member, EndpointRules.addClusters(status, others), refusal);
+    }
+
     /** A member that is still starting may know only a part of its cluster's id, or none. */
+    private boolean isForeignTo(Answer other) {
+      return HostIdentity.areForeign(status.getRaftClusterId(), other.status.getRaftClusterId())
+          || (knowsCluster() && other.knowsCluster()
+              ? cluster() != other.cluster()
+              : HostIdentity.areForeign(
+                  RestoredClusterId.partial(cluster()),
+                  RestoredClusterId.partial(other.cluster())));
+    }
+
     private boolean knowsCluster() {
       return cluster() != RestoredClusterId.partial(cluster());
     }
@@ -56,7 +70,8 @@ final class StatusQuery implements AutoCloseable {
     }
   }
 
-  /** @param best the answer that rests on the most members' views, and among those the most detailed and severe */
+  /** @param best the answer that rests on the most members' views, and among those the most detailed and severe. If the
+   * endpoints belong to several clusters, it is that of a working one, and has a finding about the others */
   record Result(Optional<Answer> best, List<EndpointFailure> failures) {}
 
   StatusQuery(Client client) {
@@ -77,29 +92,34 @@ final class StatusQuery implements AutoCloseable {
         failures.add(EndpointFailure.of(url, e.getStatus()));
       }
     });
-    Optional<Answer> best =
-        answers.stream()
-            .max(
-                Comparator.comparingLong(Answer::views)
-                    .thenComparing(answer -> answer.refusal.isEmpty())
-                    .thenComparingInt(answer -> answer.status.getHealth().getSeverityValue()));
-    List<Answer> ready = answers.stream().filter(Answer::knowsCluster).toList();
-    if (ready.stream().map(Answer::cluster).distinct().count() > 1) {
-      ready.stream().map(StatusQuery::ofSeveralClusters).forEach(failures::add);
-      return new Result(Optional.empty(), failures);
-    }
-    return new Result(best, failures);
+    return new Result(merge(answers), failures);
   }
 
-  /**
-   * Returns the failure for endpoints that belong to different clusters. Each cluster may be healthy, so no report would show
-   * this mistake.
-   */
-  private static EndpointFailure ofSeveralClusters(Answer answer) {
-    return new EndpointFailure(
-        answer.url,
-        "it belongs to the cluster %x, unlike another endpoint".formatted(answer.cluster()),
-        "Ask each cluster separately. If they should be one, their data differs: stop the clients, and compare the members' --initial-cluster.");
+  private static Optional<Answer> merge(List<Answer> answers) {
+    List<Answer> remaining = new ArrayList<>(answers);
+    remaining.sort(
+        Comparator.comparingLong(Answer::views)
+            .thenComparing(answer -> answer.refusal.isEmpty())
+            .thenComparingInt(answer -> answer.status.getHealth().getSeverityValue())
+            .reversed());
+    Map<Answer, List<String>> clusters = new LinkedHashMap<>();
+    while (!remaining.isEmpty()) {
+      Answer best = remaining.getFirst();
+      List<Answer> same = remaining.stream().filter(one -> !one.isForeignTo(best)).toList();
+      clusters.put(best, same.stream().map(Answer::url).toList());
+      remaining.removeAll(same);
+    }
+    return clusters.keySet().stream()
+        .min(
+            Comparator.comparing((Answer answer) -> EndpointRules.isDisplaced(answer.status))
+                .thenComparing(answer -> answer.status.getLeader() == 0))
+        .map(main ->
+            main.beside(
+                clusters.entrySet().stream()
+                    .filter(other -> !other.getKey().equals(main))
+                    .map(other ->
+                        new EndpointRules.OtherCluster(other.getValue(), other.getKey().status))
+                    .toList()));
   }
 
   /**
@@ -111,7 +131,9 @@ final class StatusQuery implements AutoCloseable {
       Answer answer = ask(previous.url, previous.member);
       boolean isEnough =
           members.size() == 1 || 2 * answer.views() > answer.status.getMembersCount();
-      return isEnough ? new Result(Optional.of(answer), List.of()) : ask();
+      return isEnough && !EndpointRules.spansClusters(previous.status)
+          ? new Result(Optional.of(answer), List.of())
+          : ask();
     } catch (StatusRuntimeException e) {
       return members.size() == 1
           ? new Result(Optional.empty(), List.of(EndpointFailure.of(previous.url, e.getStatus())))

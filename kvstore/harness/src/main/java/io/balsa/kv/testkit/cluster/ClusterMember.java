@@ -3,6 +3,7 @@ package io.balsa.kv.testkit.cluster;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.proto.StatusResponse;
 import io.balsa.kv.server.KvServer;
+import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
@@ -39,6 +40,15 @@ import org.jspecify.annotations.Nullable;
  * start and stop it; any thread may observe it. Failures are {@link HarnessException}s.
  */
 public final class ClusterMember {
+  /** Saves each new cluster in this JVM the second for which it would listen for an older one. */
+  private static final MemberEnvironment WITHOUT_WAIT =
+      new MemberEnvironment() {
+        @Override
+        public Duration reconnectPause() {
+          return Duration.ZERO;
+        }
+      };
+
   /** The flag of a member that was added to a running cluster. */
   public static final String JOIN = "--initial-cluster-state=existing";
 
@@ -187,7 +197,7 @@ public final class ClusterMember {
     if (cluster.program().isPresent()) {
       launch(List.of(), Map.of(), moreFlags);
     } else {
-      server = KvServer.start(config(moreFlags));
+      server = KvServer.start(config(moreFlags), WITHOUT_WAIT);
     }
   }
 

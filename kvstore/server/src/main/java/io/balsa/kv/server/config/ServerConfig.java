@@ -109,6 +109,11 @@ public record ServerConfig(
       List<URI> advertisePeer,
       boolean isPeerAdvertised,
       List<URI> movedFrom) {
+    /** Returns whether the flags declare a move from these peer URLs. */
+    public boolean hasMovedFrom(List<String> formerUrls) {
+      return MemberUrls.texts(movedFrom).stream().anyMatch(formerUrls::contains);
+    }
+
     /** Returns all URLs to which the TLS settings of the client port apply. */
     public List<URI> listenWithClientTls() {
       return Stream.of(listenClient, listenHttp, listenMetrics).flatMap(List::stream).toList();

@@ -15,6 +15,7 @@ import io.balsa.raft.spi.LogStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ import org.slf4j.LoggerFactory;
  * identity     cluster and member that own the data
  * version      the finalized store version, if it isn't the first; see VersionFile
  * removed      exists if the member was removed from its cluster
+ * displaced-*  exists if an older cluster has the place of the one with these ids; holds the evidence
  * outvoted     exists if the next repair must keep the state
  * members      a recent member list, see MembersFile
  * location     the URLs at which the member has last run, see MemberLocation
@@ -256,6 +258,32 @@ public final class DataDirectory implements AutoCloseable {
       // again.
       log.warn("can't mark the member in {} as removed from its cluster", dir, e);
     }
+  }
+
+  /** Durably records that this Raft cluster must not serve again. The record doesn't apply to a cluster that is made from its data. */
+  public void markDisplaced(long raftCluster, String evidence) {
+    try {
+      disk.replace(filesIn(dir), displaced(raftCluster), evidence.getBytes(StandardCharsets.UTF_8));
+    } catch (IOException e) {
+      // Not fatal: the next start finds the older cluster again, or hears of it from a peer.
+      log.warn("can't record in {} that this cluster has stopped: {}", dir, e.toString());
+    }
+  }
+
+  /** Returns the evidence that {@link #markDisplaced} has recorded. */
+  public Optional<String> findDisplacement(long raftCluster) {
+    Path file = filesIn(dir).resolve(displaced(raftCluster));
+    try {
+      return disk.exists(file)
+          ? Optional.of(new String(disk.read(file), StandardCharsets.UTF_8))
+          : Optional.empty();
+    } catch (IOException e) {
+      throw unusable(dir, e);
+    }
+  }
+
+  private String displaced(long raftCluster) {
+    return "displaced-%016x-%016x".formatted(identity.clusterId(), raftCluster);
   }
 
   /** Throws a {@link StartupException} if the path exists on this machine, but this process can't use it as a directory. */

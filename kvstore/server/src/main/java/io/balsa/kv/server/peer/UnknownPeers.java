@@ -5,6 +5,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.transport.netty.UnknownPeerHandler;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Forwards the connections and queries of unknown nodes to the {@link PeerPortService}. Admits no such node until that service
@@ -14,8 +15,11 @@ public final class UnknownPeers implements UnknownPeerHandler {
   /** The service that handles unknown nodes. It is created after the transport has started, because it needs the Raft node. */
   private final CompletableFuture<PeerPortService> service = new CompletableFuture<>();
 
-  /** Lets this service answer unknown nodes from now on, including the queries that are already waiting. */
-  public void serve(PeerPortService handler) {
+  private final CompletableFuture<Consumer<ForeignCall>> callers = new CompletableFuture<>();
+
+  /** Lets these handle unknown nodes from now on, including the queries and calls that have already arrived. */
+  public void serve(PeerPortService handler, Consumer<ForeignCall> onForeignCall) {
+    callers.complete(onForeignCall);
     service.complete(handler);
   }
 
@@ -27,6 +31,11 @@ public final class UnknownPeers implements UnknownPeerHandler {
   @Override
   public boolean admits(NodeId node, boolean isOfThisCluster) {
     return service.isDone() && service.join().admits(node);
+  }
+
+  @Override
+  public void onForeignCall(ForeignCall call) {
+    var _ = callers.thenAccept(handler -> handler.accept(call));
   }
 
   @Override

@@ -21,6 +21,8 @@ public final class CarelessStoreSeeds extends WorldRunner {
   public static void makeMistakes(StoreRun run) {
     if (run.random().nextInt(4) == 0) {
       new Relocations(run).run();
+    } else if (run.random().nextInt(3) == 0) {
+      new EmptiedMembers(run).run();
     } else {
       new DataLosses(run).run();
     }

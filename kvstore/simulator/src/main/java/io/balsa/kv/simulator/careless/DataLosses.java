@@ -133,8 +133,10 @@ final class DataLosses {
     boolean isMinority = 2 * victims.size() < members.size();
     boolean isRollback = losses.containsValue(Loss.ROLLED_BACK);
     boolean maySplit = isRollback && images.get(0).size() < members.size();
+    // Only while no member with intact data runs.
     boolean mayFoundAgain =
         !supervisor.isExisting()
+            && down.size() == members.size()
             && 2 * Collections.frequency(losses.values(), Loss.EMPTIED) > members.size();
     long aloneNanos = random.nextLong(6 * run.electionNanos());
     if (maySplit) {

@@ -49,7 +49,8 @@ final class OneHistory {
   }
 
   void call() {
-    List<SimMember> ready = members.stream().filter(SimMember::isReady).toList();
+    List<SimMember> ready =
+        members.stream().filter(SimMember::isReady).filter(member -> !isDisplaced(member)).toList();
     if (!ready.isEmpty()) {
       PutRequest.Builder put =
           PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k" + run.now()));
@@ -86,6 +87,11 @@ final class OneHistory {
     run.check(follows, "OneHistory", "%s answers %s, which doesn't follow %s", member, now, before);
     answer = Optional.of(now);
     serving.add(member);
+  }
+
+  /** Whether the member refuses all clients. {@link RealStoreOracle} checks that it does. */
+  static boolean isDisplaced(SimMember member) {
+    return member.engine().filter(engine -> engine.details().getIsDisplaced()).isPresent();
   }
 
   static MemberContext context(SimMember member) {

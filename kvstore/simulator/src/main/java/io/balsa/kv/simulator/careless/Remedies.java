@@ -84,7 +84,8 @@ final class Remedies {
             .findFirst();
     if (serving.isPresent() && outsider.isPresent()) {
       joinEmpty(outsider.get(), serving.get());
-    } else if (members.stream().anyMatch(member -> advises(member, "snapshot restore"))) {
+    } else if (members.stream()
+        .anyMatch(member -> advises(member, "snapshot restore", "lost-majority.md"))) {
       run.check(!backups.isEmpty(), "MinorityHeals", "%s", complaints());
       restore(backups);
     }

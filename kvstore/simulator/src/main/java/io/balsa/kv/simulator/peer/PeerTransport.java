@@ -6,6 +6,7 @@ import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.NodeNames;
 import io.balsa.raft.spi.Transport;
@@ -79,7 +80,18 @@ final class PeerTransport implements Transport, PeerPort.Connections {
   // Inbound connections.
 
   Handshake accept(PeerTransport caller, NodeId receiver, SimConnection connection) {
-    if (inbound == null || caller.clusterId != clusterId || !receiver.equals(self)) {
+    if (inbound != null
+        && (caller.clusterId != clusterId
+            || (caller.cluster() != HostIdentity.NO_CLUSTER && caller.cluster() != cluster()))) {
+      String endpoint = caller.endpoints.getOrDefault(caller.self, "");
+      unknownPeers.onForeignCall(
+          new UnknownPeerHandler.ForeignCall(
+              caller.self, receiver, caller.clusterId, caller.cluster(), endpoint));
+    }
+    if (inbound == null
+        || caller.clusterId != clusterId
+        || HostIdentity.areForeign(caller.cluster(), cluster())
+        || !receiver.equals(self)) {
       return new Refused(false, List.of());
     }
     NodeId node = caller.self;
@@ -93,6 +105,10 @@ final class PeerTransport implements Transport, PeerPort.Connections {
     callers.put(node, caller.process);
     peer.onPeerConnected(claimed);
     return new Accepted(new TreeMap<>(endpoints));
+  }
+
+  private long cluster() {
+    return inbound == null ? HostIdentity.NO_CLUSTER : inbound.identity().cluster();
   }
 
   /** Makes an unknown node a peer if another peer knows it, or if the member admits it. */

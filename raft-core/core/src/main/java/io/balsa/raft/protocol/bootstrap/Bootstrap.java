@@ -1,6 +1,7 @@
 package io.balsa.raft.protocol.bootstrap;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Founding;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
@@ -11,6 +12,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
@@ -36,6 +38,7 @@ public final class Bootstrap {
 
   private final RaftConfig config;
   private final RandomGenerator random;
+  private final LongSupplier unixMillis;
   private final Map<NodeId, Contact> contacts = new TreeMap<>();
 
   /** The time at which a host last made its first contact. */
@@ -44,7 +47,8 @@ public final class Bootstrap {
   /** The time at which this host starts a new ballot, if the current one could have succeeded but is still undecided. */
   private long retryAt;
 
-  public Bootstrap(RaftConfig config, RandomGenerator random, long now) {
+  public Bootstrap(RaftConfig config, RandomGenerator random, LongSupplier unixMillis, long now) {
+    this.unixMillis = unixMillis;
     this.config = config;
     this.random = random;
     this.lastArrivalAt = now;
@@ -140,13 +144,15 @@ public final class Bootstrap {
     }
     SortedMap<NodeId, Long> founders = new TreeMap<>();
     present.forEach(host -> founders.put(host.node(), host.directory()));
-    return own.accepting(latest.proposal().orElseGet(() -> newCluster(founders)));
+    return own.accepting(
+        latest.proposal().orElseGet(() -> newCluster(founders, own.origin() == 0)));
   }
 
-  private Cluster newCluster(SortedMap<NodeId, Long> founders) {
+  private Cluster newCluster(SortedMap<NodeId, Long> founders, boolean isBlank) {
     byte[] secret = new byte[Cluster.SECRET_BYTES];
     random.nextBytes(secret);
-    return new Cluster(newId(random), Bytes.wrap(secret), founders);
+    Founding founding = new Founding(unixMillis.getAsLong() / 1000, isBlank);
+    return new Cluster(founding.clusterId(newId(random)), Bytes.wrap(secret), founders);
   }
 
   private DirectoryState decide(DirectoryState own, long now) {

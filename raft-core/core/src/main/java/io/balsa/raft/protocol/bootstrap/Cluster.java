@@ -12,7 +12,7 @@ import java.util.TreeMap;
 /**
  * The result of a cluster's bootstrap.
  *
- * @param id random, and never 0
+ * @param id the {@link io.balsa.raft.model.Founding} and random bits; never 0
  * @param secret random, and known only to the hosts. Unlike the id, it appears in no log and no response to a client
  * @param founders the directory ids of the hosts that took part in the bootstrap
  */

@@ -78,7 +78,7 @@ final class BootstrapTest {
 
     private final class Host {
       DirectoryState state;
-      Bootstrap bootstrap = new Bootstrap(config, random, now);
+      Bootstrap bootstrap = new Bootstrap(config, random, () -> 0, now);
 
       Host(NodeId id) {
         state = DirectoryState.unused(id, Bootstrap.newId(random), 0);
@@ -89,7 +89,7 @@ final class BootstrapTest {
       }
 
       void restart() {
-        bootstrap = new Bootstrap(config, random, now);
+        bootstrap = new Bootstrap(config, random, () -> 0, now);
       }
 
       void receive(DirectoryState peer) {

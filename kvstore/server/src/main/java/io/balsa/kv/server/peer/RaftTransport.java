@@ -1,4 +1,4 @@
-package io.balsa.kv.server;
+package io.balsa.kv.server.peer;
 
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.NodeId;
@@ -8,13 +8,32 @@ import io.balsa.raft.spi.Transport.Inbound;
 import java.util.List;
 import java.util.OptionalInt;
 
-/**
- * A transport that ignores the peer endpoints from the Raft log. If the data directory is a copy, they may lead to the original
- * cluster. Thread-safe.
- */
-record ConfinedTransport(Transport transport) implements Transport {
+/** The peer transport as Raft may use it. Thread-safe. */
+public final class RaftTransport implements Transport {
+  private final Transport transport;
+  private final boolean isConfined;
+  private volatile boolean isMuted;
+
+  /**
+   * @param isConfined whether the member sets the endpoints instead of Raft. If the data directory is a copy, those in the
+   *     log may lead to the original cluster
+   */
+  public RaftTransport(Transport transport, boolean isConfined) {
+    this.transport = transport;
+    this.isConfined = isConfined;
+  }
+
+  /** Sends no more messages, so that this member adds to no quorum, and draws no empty directory into its cluster. */
+  public void mute() {
+    isMuted = true;
+  }
+
   @Override
-  public void setEndpoint(NodeId peer, String endpoint) {}
+  public void setEndpoint(NodeId peer, String endpoint) {
+    if (!isConfined) {
+      transport.setEndpoint(peer, endpoint);
+    }
+  }
 
   @Override
   public void start(Inbound inbound) {
@@ -43,7 +62,9 @@ record ConfinedTransport(Transport transport) implements Transport {
 
   @Override
   public void send(NodeId to, List<GroupMessage> messages) {
-    transport.send(to, messages);
+    if (!isMuted) {
+      transport.send(to, messages);
+    }
   }
 
   @Override
