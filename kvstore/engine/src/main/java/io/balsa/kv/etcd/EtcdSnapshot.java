@@ -99,6 +99,7 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
       try {
         EtcdSnapshot snapshot = new EtcdSnapshot(path, file, skipsHashCheck);
         snapshot.requireSupportedVersion();
+        snapshot.rejectUnused();
         return snapshot;
       } catch (IOException | RuntimeException e) {
         file.close();
@@ -127,6 +128,19 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
         throw hashMismatch();
       }
       throw StoreVersion.tooNew("the snapshot " + path, version);
+    }
+  }
+
+  /** etcd creates an empty database before it finds that it can't start, for example in a directory that Balsa has taken over. */
+  private void rejectUnused() throws IOException {
+    if (!hasHash
+        && database.isWrittenByEtcd()
+        && database.readApplied().index() == 0
+        && database.readEndOfHistory().length == 0
+        && database.readAuth().users().isEmpty()) {
+      throw new SnapshotException(
+          path,
+          "is an empty database on which etcd has never served; save the cluster's data with 'etcdctl snapshot save'");
     }
   }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.auth.Passwords;
 import io.balsa.kv.etcd.EtcdDatabase.StoredEvent;
+import io.balsa.kv.etcd.bbolt.BboltBucket;
 import io.balsa.kv.etcd.bbolt.BboltEncoder;
 import io.balsa.kv.etcd.bbolt.BboltException;
 import io.balsa.kv.etcd.bbolt.BboltFile;
@@ -248,6 +249,17 @@ final class EtcdSnapshotTest {
       }
     }
     assertThat(rejected).isGreaterThan(150);
+  }
+
+  @Test
+  void databaseOfARefusedStartIsNoBackup() throws IOException {
+    Path file = dir.resolve("db");
+    List<BboltBucket> buckets = List.of(BboltBucket.of("meta", List.of()));
+    try (InputStream in = BboltEncoder.measure(buckets, () -> {}).open()) {
+      Files.copy(in, file);
+    }
+    assertThatThrownBy(() -> EtcdSnapshot.open(file).close())
+        .hasMessageContaining("is an empty database");
   }
 
   private static void readEverything(Path file) throws IOException {

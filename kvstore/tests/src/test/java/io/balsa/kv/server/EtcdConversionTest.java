@@ -34,6 +34,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
@@ -169,7 +170,7 @@ final class EtcdConversionTest {
     cluster.stopAll();
 
     Path database = member.resolve("snap/db");
-    String bytes = Files.readString(database, ISO_8859_1);
+    String bytes = Files.readString(member.resolve("snap/db.outdated"), ISO_8859_1);
     String lastRevision = "\0".repeat(7) + "\6_";
     assertThat(bytes.contains(lastRevision)).isTrue();
     Files.writeString(database, bytes.replace(lastRevision, "\0".repeat(7) + "\7_"), ISO_8859_1);
@@ -208,6 +209,35 @@ final class EtcdConversionTest {
     assertRefused("restored", "are outdated");
   }
 
+  @Test
+  void outdatedDatabaseLosesItsNameAndCanGetItBack() throws Exception {
+    unpack("3.7");
+    Path database = dir.resolve("restored/member/snap/db");
+    Path outdated = database.resolveSibling("db.outdated");
+    byte[] original = Files.readAllBytes(database);
+    List<Callable<Path>> beforeStart =
+        List.of(
+            () -> database,
+            () -> Files.move(outdated, database), // As after a crash before the rename.
+            () -> Files.createFile(database)); // As after a refused start of etcd.
+    for (Callable<Path> step : beforeStart) {
+      assertThat(step.call()).exists();
+      launch(0, "restored").awaitReady();
+      cluster.stopAll();
+      assertThat(database).doesNotExist();
+      assertThat(outdated).hasBinaryContent(original);
+    }
+
+    Trees.delete(DataDirectory.filesIn(dir.resolve("restored")));
+    Files.delete(dir.resolve("restored/member/wal").resolve(MARKER));
+    assertRefused("restored", "db.outdated to db");
+    Files.move(outdated, database);
+    launch(0, "restored").awaitReady();
+    try (MemberClient client = new MemberClient(cluster, 0)) {
+      assertHasAllData(client);
+    }
+  }
+
   /** The newer files of m0 stand for those that etcd writes after the rollback. */
   @Test
   void stalledSwapLeavesEtcdUsableAndIsConvertedAgain() throws IOException {
@@ -218,6 +248,7 @@ final class EtcdConversionTest {
       cluster.await(() -> !alone.server().node().status().missingVoters().isEmpty());
       alone.stop();
       assertThat(isMarked("wal")).isFalse();
+      assertThat(dir.resolve("m2/member/snap/db")).exists();
     }
 
     replaceEtcdFiles("m2", "m0");

@@ -19,7 +19,8 @@ record SavedEtcdFiles(Cluster store) {
         Path target = Trees.create(saved(member).resolve(part));
         try (Stream<Path> files = Files.list(member.dataDir().resolve(part))) {
           for (Path file : files.filter(SavedEtcdFiles::isData).toList()) {
-            Files.move(file, target.resolve(file.getFileName()));
+            String name = file.getFileName().toString();
+            Files.move(file, target.resolve(name.equals("db.outdated") ? "db" : name));
           }
         }
       }

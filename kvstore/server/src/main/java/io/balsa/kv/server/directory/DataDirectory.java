@@ -158,8 +158,7 @@ public final class DataDirectory implements AutoCloseable {
   public static boolean hasData(Path dir) {
     return hasIdentity(dir)
         || Files.exists(dir.resolve(LogLocation.FILE))
-        || Files.exists(
-            new EtcdFiles(Disk.ofSystem(), dir, Optional.empty()).snapDir().resolve("db"));
+        || new EtcdFiles(Disk.ofSystem(), dir, Optional.empty()).hasDatabase();
   }
 
   /** Whether the directory certainly contains no member's files, not even incomplete ones. */

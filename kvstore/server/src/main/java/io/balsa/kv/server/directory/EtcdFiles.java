@@ -37,6 +37,11 @@ public final class EtcdFiles {
   private static final String MARKER =
       "ffffffffffffffff-0000000000000000.wal.outdated-because-Balsa-holds-the-data.wal";
 
+  private static final String DATABASE = "db";
+
+  /** The name of etcd's database once it is outdated. Under its own name, scripts would go on copying it as a backup. */
+  private static final String OUTDATED_DATABASE = "db.outdated";
+
   /** The name of Balsa's file that holds the fingerprint of the converted etcd files. */
   private static final String CONVERTED = "converted";
 
@@ -55,6 +60,19 @@ public final class EtcdFiles {
 
   public Path snapDir() {
     return dataDir.resolve("member/snap");
+  }
+
+  private Path database() {
+    return snapDir().resolve(DATABASE);
+  }
+
+  private Path outdatedDatabase() {
+    return snapDir().resolve(OUTDATED_DATABASE);
+  }
+
+  /** Returns whether etcd has left a database here, current or outdated. */
+  boolean hasDatabase() {
+    return Files.exists(database()) || Files.exists(outdatedDatabase());
   }
 
   public Path walDir() {
@@ -86,20 +104,24 @@ public final class EtcdFiles {
   public List<String> findUnconverted() {
     try {
       List<String> fingerprint = fingerprint();
-      if (fingerprint.isEmpty()) {
-        return fingerprint;
-      }
-      if (disk.exists(walDir().resolve(MARKER))) {
+      boolean isMarked = !fingerprint.isEmpty() && disk.exists(walDir().resolve(MARKER));
+      if (isMarked || (disk.exists(outdatedDatabase()) && databaseFingerprint().isEmpty())) {
         throw new StartupException(
             ("etcd's files in %s are outdated: Balsa has continued from them, but its data in %s is missing. Put it back, or move the"
-                    + " directory away and start with --balsa-refill-empty-directory. To return all members to the state of etcd's files, delete %s")
-                .formatted(dataDir, DataDirectory.filesIn(dataDir), walDir().resolve(MARKER)));
+                    + " directory away and start with --balsa-refill-empty-directory. To return all members to the state of etcd's files, delete %s,"
+                    + " and rename %s to %s")
+                .formatted(
+                    dataDir,
+                    DataDirectory.filesIn(dataDir),
+                    walDir().resolve(MARKER),
+                    outdatedDatabase(),
+                    DATABASE));
       }
-      if (!hasLog()) {
+      if (!fingerprint.isEmpty() && !hasLog()) {
         throw new StartupException(
             ("%s is a database of etcd, but its log isn't in %s. Correct --wal-dir, or create a new cluster from the database with"
                     + " 'balsactl snapshot restore'")
-                .formatted(snapDir().resolve("db"), walDir()));
+                .formatted(database(), walDir()));
       }
       return fingerprint;
     } catch (IOException e) {
@@ -144,7 +166,7 @@ public final class EtcdFiles {
   }
 
   /**
-   * Durably prevents starts of etcd. Must be called before Balsa changes its data.
+   * Durably prevents starts of etcd, and backups of its database. Must be called before Balsa changes its data.
    *
    * @throws StartupException if etcd's files aren't those that were converted
    */
@@ -154,12 +176,13 @@ public final class EtcdFiles {
       if (!fingerprint.isEmpty()) {
         requireConverted(fingerprint);
         log.warn(
-            "etcd's files {} are outdated; copying them is no backup. Delete them when you no longer need them, but keep {}",
+            "etcd's files {} are outdated. Delete them when you no longer need them, but keep {}",
             describe(),
             DataDirectory.filesIn(dataDir));
       }
       createSnapDir();
       disk.createDirectories(walDir().resolve(MARKER));
+      retireDatabase(); // After the marker, which keeps etcd from starting without its database.
       if (disk.exists(unchangedFile())) {
         disk.delete(unchangedFile());
         disk.force(DataDirectory.filesIn(dataDir));
@@ -167,6 +190,18 @@ public final class EtcdFiles {
     } catch (IOException e) {
       throw DataDirectory.unusable(dataDir, e);
     }
+  }
+
+  private void retireDatabase() throws IOException {
+    if (!disk.exists(database())) {
+      return;
+    }
+    if (databaseFingerprint().isPresent() || !disk.exists(outdatedDatabase())) {
+      disk.rename(database(), outdatedDatabase());
+    } else {
+      disk.delete(database()); // It is empty, and must not replace the real one.
+    }
+    disk.force(snapDir());
   }
 
   /** Durably prevents etcd from starting an empty store next to restored data. Leaves an existing log of etcd usable. */
@@ -225,22 +260,27 @@ public final class EtcdFiles {
       String newest = segments.get(segments.size() - 1);
       lines.add(newest + " " + Long.toHexString(checksum(walDir().resolve(newest))));
     }
-    Path database = snapDir().resolve("db");
-    if (disk.exists(database) && Files.size(database) > 0) {
-      try (BboltFile file = BboltFile.open(database)) {
-        EtcdDatabase content = new EtcdDatabase(file);
-        long index = content.readApplied().index();
-        // Include the end of the history to tell restores apart: with the same flags, they all
-        // write the same log and index.
-        String end = HexFormat.of().formatHex(content.readEndOfHistory());
-        if (index > 0 || !end.isEmpty()) { // A refused start of etcd creates an empty database.
-          lines.add("db " + index + " " + end);
-        }
-      } catch (BboltException e) {
-        lines.add("db damaged");
-      }
-    }
+    databaseFingerprint().ifPresent(lines::add);
     return lines;
+  }
+
+  /** Empty if the database is missing or empty. A refused start of etcd creates an empty one. */
+  private Optional<String> databaseFingerprint() throws IOException {
+    if (!disk.exists(database()) || Files.size(database()) == 0) {
+      return Optional.empty();
+    }
+    try (BboltFile file = BboltFile.open(database())) {
+      EtcdDatabase content = new EtcdDatabase(file);
+      long index = content.readApplied().index();
+      // Include the end of the history to tell restores apart: with the same flags, they all
+      // write the same log and index.
+      String end = HexFormat.of().formatHex(content.readEndOfHistory());
+      return index > 0 || !end.isEmpty()
+          ? Optional.of("db " + index + " " + end)
+          : Optional.empty();
+    } catch (BboltException e) {
+      return Optional.of("db damaged");
+    }
   }
 
   private long checksum(Path segment) throws IOException {
