@@ -96,7 +96,6 @@ final class ApplyBacklog {
       case DELETE_RANGE,
           COMPACTION,
           AUTO_COMPACTION,
-          ALARM,
           AUTO_ALARM,
           SPACE_REPORT,
           SET_LIMIT,

@@ -26,6 +26,7 @@ final class LeaseExpiryQueue {
   private final NavigableSet<TrackedLease> deadlines =
       TrackedLease.sortedBy(lease -> lease.deadline);
   private final Map<Long, TrackedLease> expired = new LinkedHashMap<>();
+  private final LeaseHold hold = new LeaseHold();
 
   /** Revoked leases that {@link #promote} must skip, because its list may still contain them. */
   private final Set<Long> revokedDuringPromotion = new HashSet<>();
@@ -119,6 +120,7 @@ final class LeaseExpiryQueue {
     leases.put(lease.id, lease);
     deadlines.add(lease);
     checkpoints.add(lease, now);
+    hold.onTracked(lease, now);
   }
 
   @Nullable TrackedLease get(long id) {
@@ -127,6 +129,7 @@ final class LeaseExpiryQueue {
 
   void renew(TrackedLease lease, long now) {
     deadlines.remove(lease);
+    hold.onRenewal(lease, now).forEach(this::markExpired);
     lease.deadline = lease.endOfTtl(now);
     lease.isInherited = false;
     deadlines.add(lease);
@@ -139,7 +142,10 @@ final class LeaseExpiryQueue {
 
   void expireIfOverdue(TrackedLease lease, long now) {
     if (!lease.isExpired && lease.deadline <= now) {
-      markExpired(lease);
+      deadlines.remove(lease);
+      if (!hold.tryKeep(lease)) {
+        markExpired(lease);
+      }
     }
   }
 
@@ -149,7 +155,6 @@ final class LeaseExpiryQueue {
 
   private void markExpired(TrackedLease lease) {
     lease.isExpired = true;
-    deadlines.remove(lease);
     expired.put(lease.id, lease);
   }
 
@@ -165,6 +170,7 @@ final class LeaseExpiryQueue {
     }
     deadlines.remove(lease);
     checkpoints.remove(lease);
+    hold.onRemoved(lease).forEach(this::markExpired);
     return lease.takeWaitingRenewals();
   }
 
@@ -173,11 +179,13 @@ final class LeaseExpiryQueue {
    * {@link #remove}, so that a failed revocation is retried.
    */
   List<SeenLease> expiredBatch(long now) {
-    deadlines.stream()
-        .takeWhile(lease -> lease.deadline <= now)
-        .limit(config.expiryBatchMax())
-        .toList()
-        .forEach(this::markExpired);
+    int expiredMax = expired.size() + config.expiryBatchMax();
+    while (expired.size() < expiredMax
+        && !deadlines.isEmpty()
+        && deadlines.first().deadline <= now) {
+      expireIfOverdue(deadlines.first(), now);
+    }
+    hold.warnIfUnattended(now);
     return expired.values().stream()
         .limit(config.expiryBatchMax())
         .map(lease -> lease.seen().build())

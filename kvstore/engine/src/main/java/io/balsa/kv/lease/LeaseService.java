@@ -37,6 +37,7 @@ import io.balsa.kv.state.rows.LeaseRecord;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -199,6 +200,10 @@ public final class LeaseService {
 
   /** Checks that the caller may renew a lease. Like a revocation, this requires write access to all keys of the lease. */
   private CompletableFuture<Void> authorizeRenewal(long lease, @Nullable Caller caller) {
+    Optional<KvError> refusal = leases.renewalRefusal();
+    if (refusal.isPresent()) {
+      return CompletableFuture.failedFuture(refusal.get().exception());
+    }
     Permissions access = Permissions.of(auth.get(), caller);
     if (access.isRoot()) {
       return CompletableFuture.completedFuture(null);

@@ -106,7 +106,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     this.stateHashes = new StateHashTrail(config.limits().stateHashes());
     this.keyTotal = new KeyTotal(publisher, unpublishedWrite);
     this.events = new HistoryReader(publisher);
-    this.leases = new LeaseView(publisher, () -> alarms.isStandby());
+    this.leases = new LeaseView(publisher, () -> alarms);
     publishStored(this::requireHeap);
     this.compactor = new Compactor(store, publisher, config.compaction());
     this.space = new StateSpace(store, publisher, compactor);

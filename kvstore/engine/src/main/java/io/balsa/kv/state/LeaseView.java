@@ -1,15 +1,17 @@
 package io.balsa.kv.state;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.state.history.StatePublisher;
+import io.balsa.kv.state.rows.Alarms;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.SeekableKeys;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * A view of the existing leases. Thread-safe; each call reads the newest applied state. After the state machine is
@@ -17,16 +19,21 @@ import java.util.function.Consumer;
  */
 public final class LeaseView {
   private final StatePublisher publisher;
-  private final BooleanSupplier isStandby;
+  private final Supplier<Alarms> alarms;
 
-  LeaseView(StatePublisher publisher, BooleanSupplier isStandby) {
+  LeaseView(StatePublisher publisher, Supplier<Alarms> alarms) {
     this.publisher = publisher;
-    this.isStandby = isStandby;
+    this.alarms = alarms;
   }
 
   /** Whether leases may expire. Not in a standby cluster, because clients renew them in the followed cluster. */
   public boolean mayExpire() {
-    return !isStandby.getAsBoolean();
+    return !alarms.get().isStandby();
+  }
+
+  /** See {@link Alarms#renewalRefusal}. */
+  public Optional<KvError> renewalRefusal() {
+    return alarms.get().renewalRefusal();
   }
 
   /** Whether a renewal needs a permission, because authentication is enabled. */

@@ -53,6 +53,7 @@ final class MigrationTest {
   void runningClusterMovesWithoutLosingWrites() throws Exception {
     try (Cluster source = TestClusters.start(dir.resolve("source"), 1)) {
       migrate(source.member(0).clientUrl());
+      assertRenewalFails(source, KvError.CORRUPT_CLUSTER);
     }
   }
 
@@ -62,6 +63,14 @@ final class MigrationTest {
     try (Cluster source = TestClusters.etcd(dir.resolve("source"), 1, List.of())) {
       migrate("http://" + source.member(0).endpoint());
     }
+  }
+
+  private static void assertRenewalFails(Cluster cluster, KvError error) {
+    String endpoints = "--endpoints=" + cluster.member(0).clientUrl();
+    assertThat(
+            Ctl.run("lease", "keep-alive", "--once", Long.toHexString(REUSED_LEASE), endpoints)
+                .err())
+        .contains(error.text());
   }
 
   private void migrate(String sourceUrl) throws Exception {
@@ -88,6 +97,7 @@ final class MigrationTest {
       String[] promote = {"standby", "promote", "--planned", from, to};
       try (MemberClient target = new MemberClient(standby, 0)) {
         MemberClient.assertFails(KvError.STANDBY, () -> target.put("key", "too early"));
+        assertRenewalFails(standby, KvError.STANDBY);
         assertThat(Ctl.expectSuccess(ObjectArrays.concat(promote, "--dry-run")).out())
             .contains("is at revision " + snapshotRevision + " of " + (snapshotRevision + 1));
         assertThat(target.get("leased")).isEqualTo("absent");
@@ -234,6 +244,10 @@ final class MigrationTest {
       assertThat(writer).isNotDone();
 
       keyboard.write('\n');
+      standby.await(() -> !command.isAlive() || out.toString().contains("keeps them alive"));
+      if (command.isAlive()) { // Only etcd confirms leases after the promotion.
+        Ctl.expectSuccess("standby", "promote", "--force", promote[promote.length - 1]);
+      }
       command.join();
       assertThat(out.toString()).contains("accepts writes after revision");
     }

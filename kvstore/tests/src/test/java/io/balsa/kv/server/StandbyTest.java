@@ -298,7 +298,7 @@ final class StandbyTest {
     return dir.resolve("snapshot");
   }
 
-  private static void restore(Cluster standby, String command) {
+  static void restore(Cluster standby, String command) {
     for (var member : standby.members()) {
       Ctl.expectSuccess(
           "%s --standby --name=m%d --initial-cluster=%s --initial-advertise-peer-urls=%s --data-dir=%s"

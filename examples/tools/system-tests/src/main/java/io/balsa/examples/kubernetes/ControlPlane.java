@@ -27,6 +27,7 @@ final class ControlPlane implements AutoCloseable {
   private final CommandLines commands;
   private final ControlPlaneKeys keys;
   private final Cluster store;
+  private final List<BackgroundProgram> storePrograms = new ArrayList<>();
   private final ApiClient api;
   private final Kubectl kubectl;
   private final ExitHook exitHook = new ExitHook("stop-control-plane", this::stopAll);
@@ -97,7 +98,7 @@ final class ControlPlane implements AutoCloseable {
   }
 
   private void startStore(Narrator narrator) {
-    startMembers(store, newGroup());
+    storePrograms.addAll(startMembers(store, newGroup()));
     StoreUsers.create(store.members().get(0), keys.storeAuthority().forGrpc(keys.storeRoot()));
     narrator.step("store", "%s", store);
   }
@@ -124,6 +125,13 @@ final class ControlPlane implements AutoCloseable {
       groups.add(0, group); // The API server, which will depend on it, is stopped first.
     }
     startMembers(store, group).forEach(BackgroundProgram::supervise);
+  }
+
+  /** Stops the first store, once the API server uses another one. */
+  void stopFirstStore() {
+    storePrograms.forEach(BackgroundProgram::release);
+    storePrograms.forEach(BackgroundProgram::terminate);
+    storePrograms.forEach(BackgroundProgram::awaitExit);
   }
 
   /** Stops the API server, runs the action, and starts the API server again with the members of the given store. */

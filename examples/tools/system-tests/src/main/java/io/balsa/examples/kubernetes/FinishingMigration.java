@@ -66,7 +66,7 @@ final class FinishingMigration implements AutoCloseable {
     throw new HarnessException("balsactl ended without the message '" + text + "'");
   }
 
-  /** Waits until balsactl has finished its final comparison of the two clusters and exited. Fails if it reports an error. */
+  /** Waits until balsactl has seen that the old store is stopped, and has exited. Fails if it reports an error. */
   void awaitEnd() {
     output.lines().forEach(listener);
     if (process.onExit().join().exitValue() != 0) {

@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
     description =
         """
         Moves a control plane with a few hundred objects from etcd to Balsa, as described in \
-        docs/store/move-running.md. Fails if an object is missing or has changed, or if a controller logs an error that \
+        docs/store/moving.md. Fails if an object is missing or has changed, or if a controller logs an error that \
         it doesn't log when only the API server is restarted. \
         Needs etcd on the PATH. Deletes all its files at the end, unless it fails.\
         """,
@@ -76,6 +76,7 @@ final class MigrateCommand implements Callable<Integer> {
         errors =
             errorsDuring(
                 plane, "migration", () -> plane.restartApiServer(target, migration::confirm));
+        plane.stopFirstStore();
         migration.awaitEnd();
       }
       String after = objects(plane);

@@ -21,10 +21,11 @@ public final class CallFailure {
   private record Explanation(String phrase, String text) {}
 
   private static final String NOT_CONNECTED = "can't connect to ";
+  private static final String REFUSED = "Connection refused";
 
   private static final List<Explanation> EXPLANATIONS =
       List.of(
-          new Explanation("Connection refused", "Connection refused"),
+          new Explanation(REFUSED, REFUSED),
           new Explanation(
               "CERTIFICATE_REQUIRED",
               "the member requires a client certificate: set --cert and --key"),
@@ -69,6 +70,11 @@ public final class CallFailure {
     // Show a member's error, such as "etcdserver: ...", unchanged. Prefix other texts with the
     // status code.
     return reason.contains(": ") ? reason : status.getCode() + ": " + reason;
+  }
+
+  /** Returns whether the machine has answered that nothing listens at the port. */
+  public static boolean isRefused(Status status) {
+    return reason(status).equals(REFUSED);
   }
 
   /** Combines the failures of all endpoints, and names each reason once. */

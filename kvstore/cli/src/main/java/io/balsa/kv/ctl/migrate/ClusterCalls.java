@@ -1,9 +1,11 @@
 package io.balsa.kv.ctl.migrate;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Maps;
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.StoreClient;
-import io.balsa.kv.proto.AuthGrpc;
+import io.balsa.kv.lease.LeaseHold;
+import io.balsa.kv.proto.AuthRoleListRequest;
 import io.balsa.kv.proto.AuthStatusRequest;
 import io.balsa.kv.proto.AuthStatusResponse;
 import io.balsa.kv.proto.AuthUserListRequest;
@@ -14,8 +16,8 @@ import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.LeaseLeasesRequest;
 import io.balsa.kv.proto.LeaseStatus;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
+import io.balsa.kv.proto.LeaseTimeToLiveResponse;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
@@ -26,12 +28,11 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The calls that are made to both a standby cluster and its source, to compare them. All methods block. */
 abstract class ClusterCalls implements AutoCloseable {
-  private static final long FIRST_AUTH_REVISION = 1;
-
   /** The deadline of a HashKV call, which takes long for a large history. */
   private static final long HASH_MINUTES = 30;
 
@@ -48,6 +49,10 @@ abstract class ClusterCalls implements AutoCloseable {
 
   final StoreClient member() {
     return member;
+  }
+
+  final long clusterId() {
+    return member.status().getHeader().getClusterId();
   }
 
   final HashKVResponse hash(long revision) {
@@ -71,26 +76,40 @@ abstract class ClusterCalls implements AutoCloseable {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** Returns the granted TTL of each lease that hasn't expired. Each lease needs its own call, so the calls run concurrently. */
+  /** Returns the granted TTL of each lease that still exists. */
   final Map<Long, Long> grantedTtls(Collection<Long> leases) {
-    LeaseGrpc.LeaseFutureStub stub = LeaseGrpc.newFutureStub(member.channel());
-    Map<Long, Long> ttls = new TreeMap<>();
-    for (List<Long> ids : Iterables.partition(leases, CALLS_IN_FLIGHT)) {
-      var calls =
-          ids.stream()
-              .map(
-                  id -> stub.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).build()))
-              .toList();
-      for (int i = 0; i < ids.size(); i++) {
-        ttls.put(ids.get(i), await(calls.get(i)).getGrantedTTL());
-      }
-    }
+    Map<Long, Long> ttls =
+        new TreeMap<>(
+            Maps.transformValues(timesToLive(leases), LeaseTimeToLiveResponse::getGrantedTTL));
     ttls.values().removeIf(ttl -> ttl <= 0);
     return ttls;
   }
 
+  final Map<Long, LeaseTimeToLiveResponse> timesToLive(Collection<Long> leases) {
+    LeaseGrpc.LeaseFutureStub stub = LeaseGrpc.newFutureStub(member.channel());
+    return callForEach(
+        leases, id -> stub.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).build()));
+  }
+
+  /** Whether a planned promotion has left a {@link LeaseHold}. */
+  final boolean holdsLeases() {
+    return !grantedTtls(List.of(LeaseHold.ID)).isEmpty();
+  }
+
+  /** Makes a call for each lease, several at a time, and returns the responses. */
+  static <T> Map<Long, T> callForEach(Collection<Long> leases, Function<Long, Future<T>> call) {
+    Map<Long, T> responses = new TreeMap<>();
+    for (List<Long> ids : Iterables.partition(leases, CALLS_IN_FLIGHT)) {
+      List<Future<T>> calls = ids.stream().map(call).toList();
+      for (int i = 0; i < ids.size(); i++) {
+        responses.put(ids.get(i), await(calls.get(i)));
+      }
+    }
+    return responses;
+  }
+
   /** Waits for the result of a call, and throws its failure as a blocking gRPC stub would. */
-  private static <T> T await(Future<T> call) {
+  static <T> T await(Future<T> call) {
     try {
       return call.get();
     } catch (ExecutionException e) {
@@ -101,27 +120,26 @@ abstract class ClusterCalls implements AutoCloseable {
     }
   }
 
-  /**
-   * A value that changes with the users, roles and permissions. etcd before 3.5 doesn't tell the auth revision, so that
-   * users are assumed to have changed if there are any.
-   */
-  final String authVersion() {
-    AuthGrpc.AuthBlockingStub auth = member.auth();
-    try {
-      AuthStatusResponse status = auth.authStatus(AuthStatusRequest.getDefaultInstance());
-      return authVersion(status.getAuthRevision(), status.getEnabled());
-    } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
-        throw e;
-      }
-      boolean hasUsers =
-          auth.userList(AuthUserListRequest.getDefaultInstance()).getUsersCount() > 0;
-      return hasUsers ? "unknown" : authVersion(FIRST_AUTH_REVISION, false);
-    }
+  /** The auth revision, and whether authentication is enabled. etcd enables it without a new revision. */
+  record AuthVersion(long revision, boolean isEnabled) {
+    static final AuthVersion FIRST = new AuthVersion(1, false);
   }
 
-  private static String authVersion(long revision, boolean isEnabled) {
-    return revision + (isEnabled ? " enabled" : " disabled");
+  /** Fails with UNIMPLEMENTED on etcd before 3.5. */
+  final AuthVersion authVersion() {
+    AuthStatusResponse status = member.auth().authStatus(AuthStatusRequest.getDefaultInstance());
+    return new AuthVersion(
+        Math.max(AuthVersion.FIRST.revision(), status.getAuthRevision()), status.getEnabled());
+  }
+
+  final Set<String> users() {
+    return Set.copyOf(
+        member.auth().userList(AuthUserListRequest.getDefaultInstance()).getUsersList());
+  }
+
+  final Set<String> roles() {
+    return Set.copyOf(
+        member.auth().roleList(AuthRoleListRequest.getDefaultInstance()).getRolesList());
   }
 
   @Override

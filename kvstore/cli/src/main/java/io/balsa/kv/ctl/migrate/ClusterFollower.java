@@ -1,11 +1,14 @@
 package io.balsa.kv.ctl.migrate;
 
 import com.google.common.collect.Sets;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.kv.backup.FollowedBatch;
 import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.lease.LeaseHold;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.CommandDone;
+import io.balsa.kv.proto.command.FollowedAuth;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.command.StandbyPosition;
@@ -18,6 +21,7 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
@@ -35,10 +39,18 @@ final class ClusterFollower {
   /** The TTL in seconds with which the standby grants a copied key's lease, if that lease has already ended on the source. */
   private static final long ENDED_TTL = 2;
 
+  /** The number of leases that both clusters have, and whose TTLs a poll compares. */
+  private static final int TTLS_PER_POLL = 128;
+
+  /** How long to wait for a compacted revision, of which old releases of etcd send nothing if it has only deletions. */
+  private static final long OMISSION_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private final SourceCluster source;
   private final StandbyCluster standby;
   private final PrintWriter out;
   private final WatchQueue watch;
+  private final AuthChanges auth;
+  private final boolean omitsDeletions;
   private final StandbyPosition.Builder position;
 
   /** The complete commands for the standby cluster that were built from the current watch response, and wait to be sent. */
@@ -56,10 +68,17 @@ final class ClusterFollower {
   /** The newest known revision of the source. */
   private long sourceRevision;
 
-  /** The source's {@link ClusterCalls#authVersion} when the users were last compared; empty before that. */
-  private String comparedAuth = "";
+  /** The standby's revision when the source was last asked for its compaction. Later revisions may have been compacted first. */
+  private long receivedIntact;
 
-  private boolean hasComparedTtls;
+  /** Whether the keys must be compared before the standby counts as up to date. */
+  private boolean isInDoubt;
+
+  /** The leases whose TTLs the next polls compare in turn, because an id can be granted again between two polls. */
+  private final Queue<Long> uncomparedTtls = new ArrayDeque<>();
+
+  private boolean comparesAllTtls = true;
+  private long eventNanos = System.nanoTime();
   private long compacted;
   private long reportedNanos = System.nanoTime();
   private long polledNanos = System.nanoTime() - POLL_NANOS;
@@ -76,8 +95,8 @@ final class ClusterFollower {
     this.out = out;
     CommandDone start = standby.state();
     long followedId = start.getStandby().getClusterId();
-    long id = source.status().getHeader().getClusterId();
-    if (id == standby.member().status().getHeader().getClusterId()) {
+    long id = source.clusterId();
+    if (id == standby.clusterId()) {
       throw new CtlException(
           "--from-cluster and --endpoints name the same cluster: set --from-cluster to the source");
     }
@@ -96,11 +115,18 @@ final class ClusterFollower {
     }
     watch = source.watch(applied + 1);
     compacted = source.compacted(1);
-    checkGap(compacted);
-    if (!DataComparison.proveEqual(source, standby, applied) && followedId != id) {
+    checkGap(compacted, applied + 1);
+    isInDoubt = !DataComparison.proveEqual(source, standby, applied);
+    if (isInDoubt && followedId != id) {
       throw new CtlException(
           "the data can't be compared, because revision %d is compacted: %s"
               .formatted(applied, DataComparison.ADVICE));
+    }
+    receivedIntact = applied;
+    omitsDeletions = source.omitsCompactedDeletions();
+    auth = new AuthChanges(source, standby);
+    if (followedId != id) {
+      auth.distrustRevision();
     }
   }
 
@@ -109,59 +135,115 @@ final class ClusterFollower {
   }
 
   /** Prints the lag. */
-  void report() {
+  void reportLag() {
+    report("The standby cluster is at revision %d of %d".formatted(applied, sourceRevision));
+  }
+
+  private void report(String line) {
     reportedNanos = System.nanoTime();
-    out.println(
-        applied < sourceRevision
-            ? "The standby cluster is at revision %d of %d".formatted(applied, sourceRevision)
-            : "The standby cluster is up to date at revision " + applied);
+    out.println(line);
+  }
+
+  private boolean isReportDue() {
+    return System.nanoTime() - reportedNanos > REPORT_NANOS;
   }
 
   /** Follows the source until the thread is interrupted. */
   void run() throws IOException, InterruptedException {
     catchUp();
-    report();
+    reportPoll();
     while (!Thread.currentThread().isInterrupted()) {
-      step();
-      reportIfDue();
+      if (step() && isReportDue()) {
+        reportPoll();
+      }
     }
   }
 
-  /** Applies the next changes, and polls the source if that is due. Returns soon if there are none. */
-  void step() throws IOException, InterruptedException {
+  /** Only a poll shows that the standby is up to date: the revision says nothing about leases, users and omitted events. */
+  private void reportPoll() {
+    if (isInDoubt) {
+      report("The data can't be compared yet, because the source compacts it meanwhile");
+    } else if (applied < sourceRevision) {
+      reportLag();
+    } else {
+      report("The standby cluster is up to date at revision " + applied);
+    }
+  }
+
+  /** Applies the next changes, and polls the source if that is due. Returns soon if there are none, and whether it has polled. */
+  @CanIgnoreReturnValue
+  boolean step() throws IOException, InterruptedException {
     applyEvents();
-    if (System.nanoTime() - polledNanos >= POLL_NANOS) {
+    boolean isPollDue = System.nanoTime() - polledNanos >= POLL_NANOS;
+    if (isPollDue) {
       catchUp();
     }
+    return isPollDue;
   }
 
   /** Copies all that the source has now: revisions, leases, users, roles and the compaction. */
   void catchUp() throws IOException, InterruptedException {
     long now = System.currentTimeMillis();
-    compacted = source.compacted(compacted);
-    copyAuth();
-    followTo(source.revision());
+    Optional<FollowedAuth> users = auth.poll();
+    if (users.isPresent()) {
+      apply(FollowedChanges.newBuilder().setAuth(users.get()));
+    }
+    do {
+      followTo(source.revision());
+      compacted = source.compacted(compacted);
+    } while (compacted > applied);
+    isInDoubt |= omitsDeletions && compacted > receivedIntact;
+    receivedIntact = applied;
+    isInDoubt = isInDoubt && !DataComparison.proveEqual(source, standby, applied);
     copyLeases();
-    position.setCompleteMillis(now).setCaughtUpMillis(now);
+    if (!isInDoubt) {
+      position.setCompleteMillis(now).setCaughtUpMillis(now);
+    }
     apply(FollowedChanges.newBuilder().setCompacted(compacted > 1 ? compacted : 0));
     polledNanos = System.nanoTime();
   }
 
-  /** Opens the standby cluster for writes at its current revision. */
-  void promote() throws IOException {
-    apply(FollowedChanges.newBuilder().setPromoteAt(applied));
+  /** Catches up, and relies on no earlier comparison. Returns false if a compaction defers that of the keys to the next polls. */
+  boolean verify() throws IOException, InterruptedException {
+    auth.distrustRevision();
+    isInDoubt = true;
+    catchUp();
+    return !isInDoubt;
   }
 
-  private void followTo(long revision) throws IOException, InterruptedException {
-    while (applied < revision) {
-      reportIfDue();
-      applyEvents();
+  /** Copies the last changes of a source that is blocked, including those that a poll may defer. */
+  void finish() throws IOException, InterruptedException {
+    auth.endPause();
+    comparesAllTtls = true;
+    catchUp();
+    if (isInDoubt) {
+      throw new CtlException(
+          "the data can't be compared, because revision %d is compacted. The standby cluster isn't promoted: repeat the command"
+              .formatted(applied));
     }
   }
 
-  private void reportIfDue() {
-    if (System.nanoTime() - reportedNanos > REPORT_NANOS) {
-      report();
+  /** Opens the standby cluster for writes at its current revision, with a {@link LeaseHold} if it needs one. */
+  void promote(boolean holdsLeases) throws IOException {
+    FollowedChanges.Builder promotion = FollowedChanges.newBuilder().setPromoteAt(applied);
+    if (holdsLeases) {
+      promotion.addGrantedLeasesBuilder().setID(LeaseHold.ID).setTTL(LeaseHold.TTL.toSeconds());
+    }
+    apply(promotion);
+  }
+
+  private void followTo(long revision) throws IOException, InterruptedException {
+    sourceRevision = Math.max(sourceRevision, revision);
+    eventNanos = System.nanoTime();
+    while (applied < revision) {
+      if (isReportDue()) {
+        reportLag();
+      }
+      if (omitsDeletions && System.nanoTime() - eventNanos > OMISSION_NANOS) {
+        eventNanos = System.nanoTime();
+        checkGap(source.compacted(compacted), applied);
+      }
+      applyEvents();
     }
   }
 
@@ -185,8 +267,8 @@ final class ClusterFollower {
     }
   }
 
-  private void checkGap(long compacted) {
-    if (compacted > applied + 1) {
+  private void checkGap(long compacted, long compactedMax) {
+    if (compacted > compactedMax) {
       throw new CtlException(
           "the source has compacted revision %d, but the standby cluster has only revision %d: restore it again from a new snapshot"
               .formatted(compacted, applied));
@@ -194,7 +276,7 @@ final class ClusterFollower {
   }
 
   private void checkWatch(WatchResponse response) {
-    checkGap(response.getCompactRevision());
+    checkGap(response.getCompactRevision(), applied + 1);
     if (response.getCanceled() && !response.getCreated()) { // The users have changed.
       throw Status.UNAUTHENTICATED.withDescription(response.getCancelReason()).asRuntimeException();
     }
@@ -206,6 +288,7 @@ final class ClusterFollower {
   private void apply(FollowedChanges.Builder changes) throws IOException {
     addPendingLeases(changes);
     applied = standby.send(changes.setPosition(position).build()).getHeader().getRevision();
+    eventNanos = System.nanoTime();
   }
 
   /** Grants a key's lease in the command that makes the key visible. Otherwise, a promotion could leave keys that never expire. */
@@ -231,19 +314,7 @@ final class ClusterFollower {
         .forEach(pendingLeases::add);
   }
 
-  /** Copies the users and roles if they have changed since the snapshot or since the last call. */
-  private void copyAuth() throws IOException {
-    String version = source.authVersion();
-    if (!version.equals(comparedAuth) && !version.equals(standby.authVersion())) {
-      apply(FollowedChanges.newBuilder().setAuth(source.downloadAuth()));
-    }
-    comparedAuth = version;
-  }
-
-  /**
-   * Copies grants and revocations of leases. The first call also compares the TTLs of the leases that both clusters have,
-   * whose ids may have been granted again. That takes two calls for each lease.
-   */
+  /** Copies grants and revocations of leases. Comparing the TTL of a lease that both clusters have takes two calls. */
   private void copyLeases() throws IOException {
     // List the standby's leases before the source's. Otherwise, a lease that another follower has
     // just copied would look revoked.
@@ -251,7 +322,11 @@ final class ClusterFollower {
     Set<Long> theirs = source.leases();
     FollowedChanges.Builder changes = FollowedChanges.newBuilder();
     Map<Long, Long> theirTtls =
-        source.grantedTtls(hasComparedTtls ? Sets.difference(theirs, ours) : theirs);
+        source.grantedTtls(
+            comparesAllTtls
+                ? theirs
+                : Sets.union(Sets.difference(theirs, ours), nextToCompare(theirs)));
+    leaseTtls.putAll(theirTtls);
     Map<Long, Long> ourTtls = standby.grantedTtls(Sets.intersection(theirTtls.keySet(), ours));
     for (Map.Entry<Long, Long> lease : theirTtls.entrySet()) {
       if (!lease.getValue().equals(ourTtls.get(lease.getKey()))) {
@@ -265,7 +340,18 @@ final class ClusterFollower {
     }
     apply(changes);
     leaseTtls.keySet().retainAll(theirs);
-    hasComparedTtls = true;
+    comparesAllTtls = false;
+  }
+
+  private Set<Long> nextToCompare(Set<Long> leases) {
+    if (uncomparedTtls.isEmpty()) {
+      uncomparedTtls.addAll(leases);
+    }
+    Set<Long> next = new TreeSet<>();
+    while (next.size() < TTLS_PER_POLL && !uncomparedTtls.isEmpty()) {
+      next.add(uncomparedTtls.remove());
+    }
+    return next;
   }
 
   private void applyIfFull(FollowedChanges.Builder leases) throws IOException {

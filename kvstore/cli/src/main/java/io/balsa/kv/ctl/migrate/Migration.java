@@ -3,7 +3,10 @@ package io.balsa.kv.ctl.migrate;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.StoreErrors;
+import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.ctl.client.Invocation;
+import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.state.rows.Alarm;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -29,6 +32,8 @@ final class Migration {
    *
    * The writes are blocked before the last revision is read, so no acknowledged write is missing.
    * Everything that takes long happens before: copying users and comparing the data.
+   *
+   * etcd renews leases in spite of the alarm, so the promoted cluster holds them for as long (LeaseKeeper).
    */
 
   /**
@@ -49,6 +54,9 @@ final class Migration {
   private final List<String> standbys;
   private final PrintWriter out;
   private final Invocation invocation;
+
+  /** Present if the promoted cluster holds leases. It outlasts the attempt that has promoted the cluster. */
+  private Optional<LeaseKeeper> keeper = Optional.empty();
 
   /**
    * @param connector creates a client of the member at a URL. The source is checked for each client, so the client must
@@ -75,15 +83,18 @@ final class Migration {
 
   /** Checks whether the standby cluster can follow the source, and reports what {@link #promote} would do. */
   void dryRun() throws IOException, InterruptedException {
-    retry((source, standby) -> new ClusterFollower(source, standby, out).report());
+    retry((source, standby) -> {
+      new ClusterFollower(source, standby, out).reportLag();
+      checkSuccession(source, standby);
+    });
     say(
         "The promotion would copy the remaining changes, block writes on the source with a CORRUPT"
             + " alarm, and open the standby cluster for writes");
   }
 
   /**
-   * Blocks writes on the source, applies its last changes, and opens the standby cluster for writes. Succeeds without a
-   * change if an earlier run has already done so.
+   * Blocks writes on the source, applies its last changes, and opens the standby cluster for writes. Returns when the source
+   * confirms no lease any more. Continues where an earlier run has stopped.
    *
    * @param confirmation empty to block writes without asking
    */
@@ -96,14 +107,23 @@ final class Migration {
       }
       // The standby is already promoted: the response was lost, or an earlier run was killed after
       // the promotion.
+      say("The cluster is no standby any more; checking the source. %s", LeaseKeeper.ADVICE);
       retry((source, standby) -> {
-        if (!source.isBlocked()) {
+        if (!source.handovers().contains(Alarm.handoverTo(standby.clusterId()))) {
           throw e; // No planned promotion has happened, so the cluster has other data.
         }
         long last = source.revision();
+        keeper =
+            standby.holdsLeases()
+                ? Optional.of(new LeaseKeeper(source, sources, source.leases()))
+                : Optional.empty();
         compare(source, standby, last);
         say("The standby cluster is already promoted and accepts writes after revision %d", last);
       });
+    }
+    if (keeper.isPresent()) {
+      var connections = new LeaseKeeper.Connections(this::sourceAt, this::standbyAt, standbys);
+      keeper.get().run(connections, line -> say("%s", line));
     }
   }
 
@@ -111,31 +131,66 @@ final class Migration {
       SourceCluster source, StandbyCluster standby, Optional<Confirmation> confirmation)
       throws IOException, InterruptedException {
     ClusterFollower follower = new ClusterFollower(source, standby, out);
-    follower.catchUp();
-    compare(source, standby, follower.applied());
+    checkSuccession(source, standby);
+    sayComparison(follower.verify(), follower.applied());
     if (confirmation.isPresent()) {
       await(confirmation.get(), follower);
     }
     follower.catchUp();
 
     say("Blocking writes on the source. If this command stops, repeat it");
+    Alarm handover = Alarm.handoverTo(standby.clusterId());
     long start = System.nanoTime();
-    source.blockWrites();
-    follower.catchUp();
-    follower.promote();
+    source.block(handover);
+    checkSuccession(source, standby); // Again, because two promotions may run at the same time.
+    follower.finish();
+    Set<Long> leases = source.leases();
+    boolean needsHold = !leases.isEmpty() && !source.refusesRenewals();
+    keeper = needsHold ? Optional.of(new LeaseKeeper(source, sources, leases)) : Optional.empty();
+    follower.promote(needsHold);
     say(
         "The standby cluster is promoted and accepts writes after revision %d. Writes were blocked"
             + " for %d ms",
         follower.applied(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
     compare(source, standby, follower.applied());
     say(
-        "The source refuses writes from now on. To go back to it, run 'etcdctl alarm disarm'"
-            + " there");
+        "The source refuses writes from now on. To go back to it, stop the new cluster, and run"
+            + " 'etcdctl alarm disarm' on the source");
   }
 
+  /** Fails if the standby cluster can't be the only one that continues the source's revisions and leases. */
+  private static void checkSuccession(SourceCluster source, StandbyCluster standby) {
+    Alarm own = Alarm.handoverTo(standby.clusterId());
+    if (!source.handovers().stream().allMatch(own::equals)) {
+      throw new CtlException(
+          "this standby cluster isn't promoted, because the source is blocked for another one, and both would give the same revisions to"
+              + " different writes. If the other one was never promoted, run 'etcdctl alarm disarm' on the source, and repeat this command."
+              + " Otherwise, create this standby again from the other one, or stop both others and promote it without --planned");
+    }
+    if (source.holdsLeases()) {
+      throw new CtlException(
+          "this standby cluster isn't promoted, because the source still holds leases since its own promotion. Repeat that command until"
+              + " it prints 'Finished', or run 'balsactl standby promote --force' there if its former source is stopped for good");
+    }
+  }
+
+  /** Compares the data after the promotion, when the operator may already be stopping the source. */
   private void compare(SourceCluster source, StandbyCluster standby, long revision) {
+    try {
+      sayComparison(DataComparison.proveEqual(source, standby, revision), revision);
+    } catch (StatusRuntimeException e) {
+      if (!isTemporary(e)) {
+        throw e;
+      }
+      say(
+          "The data at revision %d wasn't compared again: %s",
+          revision, CallFailure.reason(e.getStatus()));
+    }
+  }
+
+  private void sayComparison(boolean isProven, long revision) {
     say(
-        DataComparison.proveEqual(source, standby, revision)
+        isProven
             ? "Both clusters have the same data at revision %d"
             : "The data at revision %d can't be compared, because the history was compacted there",
         revision);
@@ -162,8 +217,8 @@ final class Migration {
     for (int number = 0; ; number++) {
       String source = sources.get(number % sources.size());
       String standby = standbys.get(number % standbys.size());
-      try (SourceCluster from = new SourceCluster(connector.apply(source), invocation);
-          StandbyCluster to = new StandbyCluster(connector.apply(standby))) {
+      try (SourceCluster from = sourceAt(source);
+          StandbyCluster to = standbyAt(standby)) {
         attempt.run(from, to);
         return;
       } catch (StatusRuntimeException e) {
@@ -176,6 +231,14 @@ final class Migration {
       }
       LockSupport.parkNanos(RETRY_NANOS);
     }
+  }
+
+  private SourceCluster sourceAt(String url) {
+    return new SourceCluster(connector.apply(url), invocation);
+  }
+
+  private StandbyCluster standbyAt(String url) {
+    return new StandbyCluster(connector.apply(url));
   }
 
   /**

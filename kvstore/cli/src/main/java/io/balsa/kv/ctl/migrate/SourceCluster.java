@@ -8,21 +8,25 @@ import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.ctl.client.Invocation;
 import io.balsa.kv.etcd.EtcdDatabase;
 import io.balsa.kv.etcd.bbolt.BboltFile;
+import io.balsa.kv.lease.LeaseHold;
 import io.balsa.kv.proto.AlarmRequest;
-import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
-import io.balsa.kv.proto.StatusResponse;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.FollowedAuth;
 import io.balsa.kv.snapshot.SnapshotDownload;
+import io.balsa.kv.state.rows.Alarm;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** The cluster that a standby follows: etcd, or another Balsa cluster. All methods block. */
 final class SourceCluster extends ClusterCalls {
@@ -39,7 +43,7 @@ final class SourceCluster extends ClusterCalls {
         .watchQueue(KeySpan.ALL.watch().setStartRevision(fromRevision).setFragment(true).build());
   }
 
-  /** Returns the cluster's current revision. That of {@link #status} is lower if this member lags behind. */
+  /** Returns the cluster's current revision. That of its status is lower if this member lags behind. */
   long revision() {
     return readAt(0);
   }
@@ -56,7 +60,12 @@ final class SourceCluster extends ClusterCalls {
     }
     try (WatchQueue refused = watch(known)) { // Only a watch tells the revision cheaply.
       WatchResponse response = refused.poll(Duration.ofSeconds(5));
-      return response == null ? known : Math.max(known, response.getCompactRevision());
+      if (response == null) {
+        throw Status.DEADLINE_EXCEEDED
+            .withDescription("the watch isn't answered")
+            .asRuntimeException();
+      }
+      return Math.max(known, response.getCompactRevision());
     }
   }
 
@@ -73,33 +82,54 @@ final class SourceCluster extends ClusterCalls {
         .getRevision();
   }
 
-  StatusResponse status() {
-    return member().status();
+  /** Whether this member's watches lack the deletions of the compacted revision. */
+  boolean omitsCompactedDeletions() {
+    return omitsCompactedDeletions(member().status().getVersion());
   }
 
-  /**
-   * Blocks all writes of clients, also after a restart. etcd refuses them while a CORRUPT alarm is active. Reads and watches
-   * continue.
-   */
-  void blockWrites() {
+  static boolean omitsCompactedDeletions(String version) {
+    Matcher old = Pattern.compile("3\\.([45])\\.(\\d{1,9})").matcher(version);
+    return old.lookingAt() && Integer.parseInt(old.group(2)) < (old.group(1).equals("4") ? 34 : 16);
+  }
+
+  /** The client URLs that the members advertise. */
+  List<String> clientUrls() {
+    return member().members().stream().flatMap(one -> one.getClientURLsList().stream()).toList();
+  }
+
+  /** Blocks all writes of clients, also after a restart. Reads and watches continue. */
+  void block(Alarm handover) {
     var _ =
         member()
             .maintenance()
             .alarm(
                 AlarmRequest.newBuilder()
                     .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-                    .setAlarm(AlarmType.CORRUPT)
+                    .setMemberID(handover.memberId())
+                    .setAlarm(handover.type())
                     .build());
   }
 
-  /** Whether {@link #blockWrites} was called before. */
-  boolean isBlocked() {
+  /** The alarms that {@link #block} has raised. */
+  List<Alarm> handovers() {
     return member()
         .maintenance()
         .alarm(AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.GET).build())
         .getAlarmsList()
         .stream()
-        .anyMatch(alarm -> alarm.getAlarm() == AlarmType.CORRUPT);
+        .map(alarm -> new Alarm(alarm.getMemberID(), alarm.getAlarm(), Alarm.RaisedBy.OPERATOR))
+        .filter(Alarm::isHandover)
+        .toList();
+  }
+
+  /** Whether {@link #block} has also ended the renewals of leases. In etcd, it doesn't. */
+  boolean refusesRenewals() {
+    try {
+      var _ = await(member().renewLease(LeaseHold.ID));
+      return false;
+    } catch (StatusRuntimeException e) {
+      return StoreErrors.is(e, KvError.CORRUPT_CLUSTER);
+    }
   }
 
   /** Returns the users with their password hashes, which only a snapshot contains. */

@@ -6,6 +6,7 @@ import io.balsa.kv.ctl.client.Invocation;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
+import io.balsa.kv.lease.LeaseHold;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.snapshot.StateSource;
@@ -38,7 +39,7 @@ import picocli.CommandLine.Spec;
       """
       With --planned, the command checks the source, blocks writes on it, and applies its last changes. \
       Nothing is lost, and clients continue their watches. The user and the certificates are used for both \
-      clusters.\
+      clusters. If etcd has leases, the command then runs until they have ended or etcd has stopped.\
       """
     })
 @OutputFormats(Printer.Format.simple)
@@ -79,7 +80,8 @@ final class StandbyPromoteCommand implements Callable<Integer> {
 
   @Option(
       names = "--force",
-      description = "Promote although the source ran a moment ago, or was never followed.")
+      description =
+          "Assure that the source is stopped, although it ran a moment ago or was never followed.")
   private boolean isForced;
 
   @Option(names = "--dry-run", description = "Only check, and show what would happen.")
@@ -104,11 +106,22 @@ final class StandbyPromoteCommand implements Callable<Integer> {
       if (!StandbyCluster.isPromoted(e)) {
         throw e;
       }
-      client
-          .out()
-          .println("Nothing changed: the cluster is already promoted, or never was a standby");
+      client.out().println(releaseLeases(new StandbyCluster(client.store())));
     }
     return 0;
+  }
+
+  /** Finishes a planned promotion whose source is gone, and returns the outcome. */
+  private String releaseLeases(StandbyCluster promoted) {
+    if (!promoted.holdsLeases()) {
+      return "Nothing changed: the cluster is already promoted, or never was a standby";
+    }
+    if (!isForced || isDryRun) {
+      return "Nothing changed: the cluster is already promoted. The leases that it has copied don't expire while the source may"
+          + " confirm them. If the source is stopped for good, --force lets them expire";
+    }
+    promoted.release(promoted.leases());
+    return "The cluster is already promoted. The leases that it has copied can expire from now on";
   }
 
   private void takeOver(Planned options) throws IOException, InterruptedException {
@@ -149,7 +162,13 @@ final class StandbyPromoteCommand implements Callable<Integer> {
     if (!isDryRun) {
       long bump =
           givenBump.orElse(Math.max(StateSource.USUAL_BUMP, state.getStandby().getSafeBump()));
-      CommandDone done = standby.send(FollowedChanges.newBuilder().setPromoteBump(bump).build());
+      // A hold that was copied from the source would hold all leases, and nothing would attend it.
+      CommandDone done =
+          standby.send(
+              FollowedChanges.newBuilder()
+                  .setPromoteBump(bump)
+                  .addRevokedLeases(LeaseHold.ID)
+                  .build());
       out.println(
           "The cluster is promoted and accepts writes after revision "
               + done.getHeader().getRevision());

@@ -17,9 +17,26 @@ public record Alarm(long memberId, AlarmType type, RaisedBy raisedBy) {
     MEMBER
   }
 
+  /** The upper half of the member id of a {@link #handoverTo} alarm. */
+  private static final long HANDOVER_TAG = 0x0ba1_5a00L;
+
   public Alarm {
     Objects.requireNonNull(type, "type");
     Objects.requireNonNull(raisedBy, "raisedBy");
+  }
+
+  /**
+   * The alarm by which a planned promotion stops the source of a standby cluster. etcd has no better means than CORRUPT, so the
+   * member id tells the purpose and the successor.
+   */
+  public static Alarm handoverTo(long clusterId) {
+    long memberId =
+        (HANDOVER_TAG << Integer.SIZE) | Integer.toUnsignedLong(Long.hashCode(clusterId));
+    return new Alarm(memberId, AlarmType.CORRUPT, RaisedBy.OPERATOR);
+  }
+
+  public boolean isHandover() {
+    return type == AlarmType.CORRUPT && memberId >>> Integer.SIZE == HANDOVER_TAG;
   }
 
   /** Returns whether alarms of this type restrict commands. */

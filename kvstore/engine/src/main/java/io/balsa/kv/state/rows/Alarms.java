@@ -97,6 +97,16 @@ public final class Alarms {
     return Optional.empty();
   }
 
+  /** Returns the error for renewals if another cluster decides when the leases end: a standby's source, or this one's successor. */
+  public Optional<KvError> renewalRefusal() {
+    if (isStandby) {
+      return Optional.of(KvError.STANDBY);
+    }
+    return corrupt && active.stream().anyMatch(Alarm::isHandover)
+        ? Optional.of(KvError.CORRUPT_CLUSTER)
+        : Optional.empty();
+  }
+
   private static boolean changesAuth(KvCommandOrBuilder command) {
     return switch (command.getBodyCase()) {
       case AUTH_ENABLE,

@@ -73,7 +73,7 @@ final class StandbyOracle implements CallOracle, MemberListener, History.Listene
   @Override
   public void onSend(SimCall call, Message response) {
     switch (call.rpc()) {
-      case PUT, DELETE_RANGE, LEASE_GRANT, LEASE_REVOKE, ROLE_ADD ->
+      case PUT, DELETE_RANGE, LEASE_GRANT, LEASE_REVOKE, LEASE_KEEP_ALIVE, ROLE_ADD ->
           run.check(isPromotionRequested, FOLLOWS, "%s succeeds on a standby", call);
       case FOLLOW -> {
         long applied = ((CommandDone) response).getHeader().getRevision();

@@ -9,9 +9,12 @@ import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.proto.AuthRoleAddRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.proto.LeaseKeepAliveRequest;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.simulator.client.Receiver;
+import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.client.SimClient;
 import io.balsa.kv.simulator.lease.LeaseOracle;
 import io.balsa.kv.simulator.member.SimMember;
@@ -76,7 +79,7 @@ public final class StandbyWorkload implements Workload {
     if (unrecovered().isEmpty()) {
       return;
     }
-    switch (random.nextInt(6)) {
+    switch (random.nextInt(7)) {
       case 0 ->
           call(
               client,
@@ -89,8 +92,15 @@ public final class StandbyWorkload implements Workload {
               client,
               Rpc.LEASE_TIME_TO_LIVE,
               LeaseTimeToLiveRequest.newBuilder().setID(source.anyLease()));
+      case 4 -> renew(client);
       default -> read(client);
     }
+  }
+
+  private void renew(SimClient client) {
+    SimCall call = client.open(Rpc.LEASE_KEEP_ALIVE, Receiver.of(response -> {}, status -> {}));
+    call.send(LeaseKeepAliveRequest.newBuilder().setID(source.anyLease()).build());
+    call.halfClose();
   }
 
   private void read(SimClient client) {
