@@ -311,8 +311,8 @@ note_hash() {
 # Restores etcd.db with further options, and starts the members n1 to n3 on the machines 4 to 6.
 import_snapshot() {
   for n in 4 5 6; do
-    host=$n run move-stopped restore "s/--name=n1/--name=n$((n - 3)) $*/; \$s/10.0.0.4/10.0.0.$n/"
-    serve $n move-stopped start "s/--name=n1/--name=n$((n - 3))/; s/10.0.0.4/10.0.0.$n/g"
+    host=$n run moving restore "s/--name=n1/--name=n$((n - 3)) $*/; \$s/10.0.0.4/10.0.0.$n/"
+    serve $n moving start "s/--name=n1/--name=n$((n - 3))/; s/10.0.0.4/10.0.0.$n/g"
   done
   for n in 4 5 6; do await has $n origin etcd; done
 }
@@ -322,14 +322,14 @@ check_migration() {
   for n in 1 2 3; do start etcd $n --initial-cluster=$trio; done
   ready 1 2 3
   ctl 1 put origin etcd
-  run move-in-place save
+  run moving save
   note_hash
   ctl 1 put later write
   stop 1 2 3
   for n in 1 2 3; do start balsa $n --initial-cluster=$trio; done
   ready 1 2 3
-  run move-in-place health
-  run move-in-place hash "s/=N/=$hashed/"
+  run moving health
+  run moving hash "s/=N/=$hashed/"
   jq -e "map(.HashKV.hash) == [$hash, $hash, $hash]" output
 
   step "replace a member"
@@ -339,33 +339,33 @@ check_migration() {
   await has 5 later write
 
   step "back to etcd"
-  run move-back save
+  run moving save
   note_hash
   stop 1 2 5
   rm -r n5/balsa
   for n in 1 2 3; do
-    host=$n run move-back restore "$(as_member $n)"
+    host=$n run moving back "$(as_member $n)"
     start etcd $n --data-dir=n$n/etcd
   done
   ready 1 2 3
-  run moving hash s/…/10.0.0.1:2379/
+  run moving hash "s/=N/=$hashed/"
   prints "$hash"
 
   step "from an etcd without clients"
-  run move-stopped save
+  run moving save
   note_hash
   import_snapshot
-  run move-stopped hash "s/=N/=$hashed/"
+  run moving hash "s/=N/=$hashed/; s/10.0.0.1/10.0.0.4/"
   prints "$hash"
   stop 4 5 6
   rm -r n{4,5,6}/balsa
 
   step "from a running etcd"
   import_snapshot --standby
-  serve 7 move-running follow
+  serve 7 moving follow
   ctl 1 put last write
   await has 4 last write
-  run move-running promote
+  run moving promote
   ctl 4 put origin balsa
   refused ctl 1 put origin etcd
 }

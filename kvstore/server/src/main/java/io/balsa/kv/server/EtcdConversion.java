@@ -97,7 +97,7 @@ final class EtcdConversion {
     return new StartupException(
         ("can't convert etcd's data in %s: %s. etcd's files are unchanged. If a majority already runs Balsa, move the directory away, and start with"
                 + " --balsa-refill-empty-directory. Otherwise, start etcd again, write a key, and stop the clients before etcd. If the error remains, move with 'etcdctl snapshot save' and"
-                + " 'balsactl snapshot restore', which omit keys of API version 2 (docs/store/move-stopped.md)")
+                + " 'balsactl snapshot restore', which omit keys of API version 2 (docs/store/moving.md)")
             .formatted(config.dataDir(), reason),
         cause);
   }

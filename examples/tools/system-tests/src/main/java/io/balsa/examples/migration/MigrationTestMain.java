@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
     description =
         """
         Moves a running cluster of three etcd members to three members of Balsa while clients write and \
-        watch, as described in docs/store/move-running.md. Checks that no acknowledged write is missing, and that no \
+        watch, as described in docs/store/moving.md. Checks that no acknowledged write is missing, and that no \
         watcher misses an event or receives one twice. Prints how long writes pause. \
         Needs etcd on the PATH. Exits with 1 after a violation.\
         """,
