@@ -159,6 +159,21 @@ final class ArchivingTest {
     }
   }
 
+  @Test
+  void vanishedDirectoryIsNotCreatedAgain() throws IOException {
+    try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1, flag())) {
+      ClusterMember member = cluster.member(0);
+      cluster.await(() -> hasRecordedArchive(member));
+      member.stop();
+      Files.move(dir.resolve("archive"), dir.resolve("unmounted"));
+
+      member.start();
+      cluster.await(() -> !status(cluster).getError().isEmpty());
+      member.stop();
+      assertThat(dir.resolve("archive")).doesNotExist();
+    }
+  }
+
   /**
    * The member restarts with another backup URL, or with the same one, which then leads to an empty directory as after a missing
    * mount.

@@ -102,6 +102,9 @@ public final class ChildProgram {
 
   /** Returns the JVM's own files and connections. It doesn't mark them to be closed when a program starts. */
   private static List<Integer> ownDescriptors() throws IOException {
+    if (!Files.isDirectory(DESCRIPTORS)) {
+      return List.of(); // In a bare chroot, the program inherits them all.
+    }
     List<String> inherited =
         List.of(("0 1 2 " + System.getenv().getOrDefault(INHERITED, "")).split(" ", -1));
     List<Path> open;

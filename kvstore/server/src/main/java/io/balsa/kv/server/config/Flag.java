@@ -42,7 +42,7 @@ public record Flag(
   /** Whether a value other than the default keeps some clients or peers out. */
   public boolean restrictsAccess() {
     return name.matches(
-        "(peer-)?(client-cert-auth|trusted-ca-file)|.*-(crl-file|allowed-cn|allowed-hostname)|cors|host-whitelist");
+        "(peer-)?(client-cert-auth|trusted-ca-file)|.*-(crl-file|allowed-cn|allowed-hostname)");
   }
 
   public boolean isHonoured() {
