@@ -1,8 +1,8 @@
 package io.balsa.kv.auth;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.TextFormat;
 import io.balsa.kv.model.LogLimiter;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.LimitException;
@@ -91,7 +91,7 @@ final class FailedLogins {
                 attempt.client,
                 existingUser == null
                     ? "an unknown user"
-                    : "user \"" + TextFormat.escapeBytes(existingUser) + '"',
+                    : "user \"" + UserText.exact(existingUser.toStringUtf8()) + '"',
                 LogLimiter.suffix(omitted)));
     return count(attempt, now);
   }

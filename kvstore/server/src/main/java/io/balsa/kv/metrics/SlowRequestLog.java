@@ -2,6 +2,7 @@ package io.balsa.kv.metrics;
 
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
+import io.balsa.kv.api.KvError;
 import io.balsa.kv.call.CallObserver;
 import io.balsa.kv.call.CallTransport;
 import io.balsa.kv.call.Connection;
@@ -61,7 +62,8 @@ public final class SlowRequestLog implements CallObserver {
 
     @Override
     public void onClose(CallStatus status, long nanos) {
-      if (nanos > readNanos) {
+      // A wrong password is answered late on purpose, and has a log line of its own.
+      if (nanos > readNanos && !KvError.AUTH_FAILED.text().equals(status.text())) {
         warnIfSlow(status, nanos);
       }
       request = Empty.getDefaultInstance(); // The transport may keep the call even longer.
