@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.raft.transport.netty.tls.TestAuthority.Issued;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslProvider;
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -49,9 +52,18 @@ final class CertificateWatchTest {
                 .build());
   }
 
+  private ReloadingTls caller() {
+    return ReloadingTls.load(
+        authority.settings(other).provider(provider).reloadInterval(Duration.ofHours(1)).build());
+  }
+
   private EmbeddedChannel connect(boolean isClient) {
+    return connect(caller(), isClient);
+  }
+
+  private EmbeddedChannel connect(ReloadingTls caller, boolean isClient) {
     CertificateWatch watch = CertificateWatch.of(server, true).orElseThrow();
-    ReloadingTls caller = ReloadingTls.load(authority.settings(other).provider(provider).build());
+
     TlsHandshake handshake =
         new TlsHandshake(caller, server, "n1", isClient ? watch.endAtExpiry() : watch);
     assertThat(handshake.serverFailure()).isEmpty();
@@ -75,9 +87,28 @@ final class CertificateWatchTest {
 
     now = now.plus(Duration.ofHours(2));
     assertThat(survives(client, 10)).isFalse();
+    addAuthority();
+    assertThat(survives(host, 10)).isTrue();
+  }
+
+  @Test
+  void addedAuthorityKeepsFirstAndResumedSessionsWithAnIntermediateCertificate() throws Exception {
+    X509Bundle issuer =
+        authority.issue("issuer", builder -> builder.setIsCertificateAuthority(true)).bundle();
+    X509Bundle leaf = new CertificateBuilder().ecp256().subject("CN=leaf").buildIssuedBy(issuer);
+    Files.writeString(other.certificate(), leaf.getCertificatePEM() + issuer.getCertificatePEM());
+    Files.writeString(other.key(), leaf.getPrivateKeyPEM());
+    ReloadingTls caller = caller();
+    List<EmbeddedChannel> clients = List.of(connect(caller, true), connect(caller, true));
+
+    addAuthority();
+
+    assertThat(clients).allMatch(client -> survives(client, 10));
+  }
+
+  private void addAuthority() throws Exception {
     String added = Files.readString(new TestAuthority(directory, "next").file());
     Files.writeString(authority.file(), Files.readString(authority.file()) + added);
-    assertThat(survives(host, 10)).isTrue();
   }
 
   @Test
