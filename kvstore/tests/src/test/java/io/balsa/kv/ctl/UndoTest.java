@@ -242,7 +242,7 @@ final class UndoTest {
   }
 
   @Test
-  void namesStayTextInThePreviewAndElsewhereExceptInTheDataOfGet() {
+  void namesStayTextExceptInTheDataOfGet() {
     String name = "/x\nforged\033[1m\u009b" + (char) 0x202e;
     String endpoint = "--endpoints=" + cluster.clientUrls();
     String lease = ctl(0, "lease grant 600").out().split(" ", -1)[1];
