@@ -14,7 +14,10 @@ import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
@@ -51,7 +54,8 @@ final class Browser implements AutoCloseable {
         .findFirst();
   }
 
-  Browser(Path program, Path profile) throws Exception {
+  /** @param trusted the certificates of the servers that use TLS */
+  Browser(Path program, Path profile, List<X509Certificate> trusted) throws Exception {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -60,6 +64,7 @@ final class Browser implements AutoCloseable {
                 "--disable-gpu",
                 "--disable-quic",
                 "--no-first-run",
+                "--window-size=1280,900",
                 "--disable-background-networking",
                 "--disable-component-update",
                 "--disable-sync",
@@ -68,6 +73,13 @@ final class Browser implements AutoCloseable {
     if ("root".equals(System.getProperty("user.name"))) {
       command.add("--no-sandbox"); // Chromium refuses to start as root with its sandbox.
     }
+    List<String> keys = new ArrayList<>();
+    for (X509Certificate certificate : trusted) {
+      byte[] key = certificate.getPublicKey().getEncoded();
+      keys.add(
+          Base64.getEncoder().encodeToString(MessageDigest.getInstance("SHA-256").digest(key)));
+    }
+    command.add("--ignore-certificate-errors-spki-list=" + String.join(",", keys));
     command.add("about:blank");
     process = new ProcessBuilder(command).redirectErrorStream(true).start();
     HttpClient http = HttpClient.newHttpClient();
@@ -148,6 +160,13 @@ final class Browser implements AutoCloseable {
     await("document.readyState === 'complete' && location.protocol !== 'about:'");
   }
 
+  /** Sets the width of the page in pixels; 0 restores it. */
+  void resize(int width) throws Exception {
+    String metrics = "{width: %d, height: 0, deviceScaleFactor: 0, mobile: false}".formatted(width);
+    call("Emulation.setDeviceMetricsOverride", JsonParser.parseString(metrics).getAsJsonObject());
+    await(width == 0 ? "innerWidth > 1000" : "innerWidth === " + width);
+  }
+
   /** Runs statements in the page. */
   void run(String script) throws Exception {
     evaluate("(() => {" + script + "})()");
@@ -179,10 +198,10 @@ final class Browser implements AutoCloseable {
             .formatted(TIMEOUT_SECONDS, condition));
   }
 
-  /** Waits for a button or link with this text, in an open dialog if there is one, and clicks it. */
+  /** Waits for an enabled button or link with this text, in an open dialog if there is one, and clicks it. */
   void click(String text) throws Exception {
     String target =
-        "[...(document.querySelector('dialog') ?? document).querySelectorAll('button, a')]"
+        "[...(document.querySelector('dialog') ?? document).querySelectorAll('button:enabled, a')]"
             + ".find(one => one.innerText.replace(/\\s+/g, ' ').trim() === "
             + quote(text)
             + ")";

@@ -1,10 +1,9 @@
 package io.balsa.kv.server;
 
+import static io.balsa.kv.server.ConsoleSite.decoded;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.test.Prerequisite;
@@ -15,7 +14,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -42,37 +40,30 @@ final class ConsoleTest {
 
   @TempDir private static Path dir;
   private static Cluster cluster;
-  private static String token = "";
+  private static ConsoleSite site;
   private static @Nullable Browser browser;
 
   @BeforeAll
   static void start() throws Exception {
     cluster = TestClusters.start(dir.resolve("cluster"), 3);
-    post("kv/put", "{'key':'%s','value':'%s'}", "/config/first", "still current");
-    post("kv/put", "{'key':'%s','value':'%s'}", "/config/limit", "{\"max\": 1, \"unit\": \"s\"}");
-    post("kv/compaction", "{'revision':3}");
-    post("kv/put", "{'key':'%s','value':'%s'}", "/config/limit", "{\"max\": 2, \"unit\": \"s\"}");
-    post("kv/put", "{'key':'%s'}", "/config/old");
-    post("kv/deleterange", "{'key':'%s'}", "/config/old");
-    post("kv/put", "{'key':'%s'}", "/config/old");
-    post("kv/put", "{'key':'%s'}", "/data/a/1");
-    post("kv/put", "{'key':'%s'}", "/data/a/2");
-    post("kv/put", "{'key':'%s'}", "/data/b");
-    post("auth/user/add", "{'name':'root','password':'secret'}");
-    post("auth/user/grant", "{'user':'root','role':'root'}");
-    post("auth/user/add", "{'name':'alice','password':'secret'}");
-    post("auth/role/add", "{'name':'reader'}");
-    post(
-        "auth/role/grant",
-        "{'name':'reader','perm':{'permType':'READ','key':'%s','range_end':'%s'}}",
-        "/config/",
-        "/config0");
-    post("auth/user/grant", "{'user':'alice','role':'reader'}");
-    post("auth/enable", "{}");
-    token = tokenOf("root");
+    site = new ConsoleSite(HttpClient.newBuilder(), cluster.member(0).clientUrl());
+    site.post("kv/put", "{'key':'%s','value':'%s'}", "/config/first", "still current");
+    site.post(
+        "kv/put", "{'key':'%s','value':'%s'}", "/config/limit", "{\"max\": 1, \"unit\": \"s\"}");
+    site.post("kv/compaction", "{'revision':3}");
+    site.post(
+        "kv/put", "{'key':'%s','value':'%s'}", "/config/limit", "{\"max\": 2, \"unit\": \"s\"}");
+    site.post("kv/put", "{'key':'%s'}", "/config/old");
+    site.post("kv/deleterange", "{'key':'%s'}", "/config/old");
+    site.post("kv/put", "{'key':'%s'}", "/config/old");
+    site.post("kv/put", "{'key':'%s'}", "/data/a/1");
+    site.post("kv/put", "{'key':'%s'}", "/data/a/2");
+    site.post("kv/put", "{'key':'%s'}", "/data/b");
+    site.addUser("alice", "READ", "/config/", "/config0");
+    site.enableAuthentication();
     Optional<Path> chromium = Browser.find();
     if (chromium.isPresent()) {
-      browser = new Browser(chromium.get(), dir.resolve("browser"));
+      browser = new Browser(chromium.get(), dir.resolve("browser"), List.of());
     }
   }
 
@@ -82,30 +73,6 @@ final class ConsoleTest {
       browser.close();
     }
     cluster.close();
-  }
-
-  private static String tokenOf(String user) throws Exception {
-    return post("auth/authenticate", "{'name':'" + user + "','password':'secret'}")
-        .get("token")
-        .getAsString();
-  }
-
-  /** Calls the JSON API of the first member. The arguments are encoded in Base64. */
-  private static JsonObject post(String path, String json, String... arguments) throws Exception {
-    Object[] encoded =
-        List.of(arguments).stream()
-            .map(text -> Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8)))
-            .toArray();
-    HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create(cluster.member(0).clientUrl() + "/v3/" + path))
-            .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"').formatted(encoded)));
-    if (!token.isEmpty()) {
-      request.header("Authorization", token);
-    }
-    HttpResponse<String> response =
-        HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
-    assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
-    return JsonParser.parseString(response.body()).getAsJsonObject();
   }
 
   private static HttpResponse<byte[]> get(String path, String... headers) throws Exception {
@@ -166,10 +133,10 @@ final class ConsoleTest {
     assertThat(keys("{}")).containsExactly("/config/", "/data/");
     assertThat(keys("{'prefix':'%s'}", "/data/")).containsExactly("/data/a/", "/data/b");
     assertThat(keys("{'prefix':'%s'}", "/data")).containsExactly("/data/");
-    JsonObject first = post("balsa/keys", "{'prefix':'%s','limit':1}", "/data/");
+    JsonObject first = site.post("balsa/keys", "{'prefix':'%s','limit':1}", "/data/");
     assertThat(names(first)).containsExactly("/data/a/");
     String next = decoded(first.get("next"));
-    JsonObject second = post("balsa/keys", "{'prefix':'%s','start':'%s'}", "/data/", next);
+    JsonObject second = site.post("balsa/keys", "{'prefix':'%s','start':'%s'}", "/data/", next);
     assertThat(names(second)).containsExactly("/data/b");
     assertThat(second.has("next")).isFalse();
     // A page never starts before the prefix for which the permission was checked.
@@ -178,7 +145,7 @@ final class ConsoleTest {
   }
 
   private static List<String> keys(String request, String... arguments) throws Exception {
-    return names(post("balsa/keys", request, arguments));
+    return names(site.post("balsa/keys", request, arguments));
   }
 
   private static List<String> names(JsonObject response) {
@@ -187,20 +154,16 @@ final class ConsoleTest {
         .toList();
   }
 
-  private static String decoded(JsonElement text) {
-    return new String(Base64.getDecoder().decode(text.getAsString()), StandardCharsets.UTF_8);
-  }
-
   @Test
   void historyContinuesBeforeDeletion() throws Exception {
-    JsonObject all = post("balsa/history", "{'key':'%s'}", "/config/old");
+    JsonObject all = site.post("balsa/history", "{'key':'%s'}", "/config/old");
     assertThat(deletions(all)).containsExactly(false, true, false);
     String second =
         all.getAsJsonArray("changes").get(1).getAsJsonObject().get("revision").getAsString();
     JsonObject earlier =
-        post("balsa/history", "{'key':'%s','before':" + second + "}", "/config/old");
+        site.post("balsa/history", "{'key':'%s','before':" + second + "}", "/config/old");
     assertThat(deletions(earlier)).containsExactly(false);
-    JsonObject latest = post("balsa/history", "{'key':'%s','limit':1}", "/config/old");
+    JsonObject latest = site.post("balsa/history", "{'key':'%s','limit':1}", "/config/old");
     assertThat(deletions(latest)).containsExactly(false);
     assertThat(latest.get("more").getAsBoolean()).isTrue();
   }
@@ -218,23 +181,12 @@ final class ConsoleTest {
 
   /** Opens a view of the first member's console as a user who has already logged in. */
   private static Browser open(String user, String view) throws Exception {
-    Browser page = browser();
-    page.open(
-        cluster.member(0).clientUrl()
-            + "/version"); // The console shares its storage with this page.
-    page.run(
-        "sessionStorage.setItem('balsa-token', '%s'); sessionStorage.setItem('balsa-user', '%s')"
-            .formatted(tokenOf(user), user));
-    page.open(cluster.member(0).clientUrl() + "/console/#" + view);
-    return page;
+    return site.open(browser(), user, view);
   }
 
   @Test
   void loginOpensOverview() throws Exception {
-    Browser page = browser();
-    page.open(cluster.member(0).clientUrl() + "/version");
-    page.run("sessionStorage.clear()");
-    page.open(cluster.member(0).clientUrl() + "/console/");
+    Browser page = site.open(browser(), "");
     page.fill("name", "root");
     page.awaitText(" leads"); // The public report.
     page.fill("password", "wrong");
@@ -244,7 +196,7 @@ final class ConsoleTest {
     page.click("Log in");
     page.awaitText("m" + cluster.awaitLeader().number() + " leads");
     page.await(SHOWS_LINKS);
-    post("kv/range", "{'key':'%s'}", "/config/first");
+    site.post("kv/range", "{'key':'%s'}", "/config/first");
     page.await("/root/.test(document.querySelector('.load tbody')?.innerText)");
 
     // Hide the tab and advance its clock. A hidden tab doesn't poll, so its health report becomes
@@ -256,10 +208,7 @@ final class ConsoleTest {
 
   @Test
   void loginOpensLinkedKey() throws Exception {
-    Browser page = browser();
-    page.open(cluster.member(0).clientUrl() + "/version");
-    page.run("sessionStorage.clear()");
-    page.open(cluster.member(0).clientUrl() + "/console/#/key//config/first");
+    Browser page = site.open(browser(), "/key//config/first");
     page.run("window.errors = []; addEventListener('error', event => errors.push(event.message))");
     page.fill("name", "root");
     page.fill("password", "secret");
@@ -290,11 +239,11 @@ final class ConsoleTest {
 
   @Test
   void dialogNeverChangesWhatItDoesNotShow() throws Exception {
-    post("kv/put", "{'key':'%s','value':'%s'}", "/config/edited", "one");
+    site.post("kv/put", "{'key':'%s','value':'%s'}", "/config/edited", "one");
     Browser page = open("root", "/key//config/edited");
     page.await("document.querySelector('pre.value')?.innerText === 'one'");
     page.click("Edit");
-    post("kv/put", "{'key':'%s','value':'%s'}", "/config/edited", "two");
+    site.post("kv/put", "{'key':'%s','value':'%s'}", "/config/edited", "two");
     page.await("document.querySelector('pre.value').innerText === 'two'"); // Behind the dialog.
     page.fill("value", "three");
     page.click("Save");
@@ -308,22 +257,41 @@ final class ConsoleTest {
   void watchShowsChangesAsTheyHappen() throws Exception {
     Browser page = open("root", "/watch//live/");
     page.awaitText("Waiting for changes");
-    post("kv/put", "{'key':'%s','value':'%s'}", "/live/x", "first <b>value</b>");
+    site.post("kv/put", "{'key':'%s','value':'%s'}", "/live/x", "first <b>value</b>");
     page.awaitText("put /live/x first <b>value</b>");
-    post("kv/put", "{'key':'%s','value':'%s'}", "/live/long", "x".repeat(201));
+    site.post("kv/put", "{'key':'%s','value':'%s'}", "/live/long", "x".repeat(201));
     page.awaitText("put /live/long " + "x".repeat(200) + "…");
-    post("kv/deleterange", "{'key':'%s'}", "/live/x");
+    site.post("kv/deleterange", "{'key':'%s'}", "/live/x");
     page.awaitText("delete /live/x");
   }
 
   @Test
-  void refusedChangeNamesReason() throws Exception {
+  void refusalNamesReason() throws Exception {
     Browser page = open("alice", "/keys");
     page.awaitText("You may read: /config/…");
-    page.open(cluster.member(0).clientUrl() + "/console/#/key//config/limit");
-    page.click("Delete");
-    page.click("Delete");
+    ConsoleSite.go(page, "/key//data/b");
     page.awaitText("Permission denied. alice may read: /config/… alice may change: nothing");
+  }
+
+  @Test
+  void withoutQuorumNothingIsCalledCurrent() throws Exception {
+    Browser page = open("root", "/key//config/first");
+    page.awaitText("still current");
+    cluster.member(1).stop();
+    cluster.member(2).stop();
+    try {
+      ConsoleSite.go(page, "/access");
+      page.await("/unknown/i.test(document.querySelector('main').innerText)");
+      page.await("!/Authentication is o|There are no/.test(document.body.innerText)");
+      ConsoleSite.go(page, "/key//config/first");
+      page.awaitText("This may not be the latest state.");
+      page.open(cluster.member(0).clientUrl() + "/console/#/access");
+      page.awaitText("Unknown.");
+      page.await("!/Authentication is o|There are no/.test(document.body.innerText)");
+    } finally {
+      cluster.startAll();
+    }
+    page.awaitText("Authentication is on.");
   }
 
   @Test
@@ -358,7 +326,7 @@ final class ConsoleTest {
         "[...document.querySelectorAll('.outage a')].some(a => a.href === '%s/console/#/overview')"
             .formatted(cluster.member(1).clientUrl()));
     cluster.member(0).start();
-    token = tokenOf("root");
+    site.renewToken();
     page.await("!document.querySelector('.outage')");
     // Also accept an ended session: a member that was stopped cleanly doesn't know its former
     // tokens.

@@ -1,76 +1,51 @@
-// Follows the status of the cluster, and notices when this page's member stops answering.
-import { ApiError, Unreachable, call, hasToken } from './api.js';
-import { number } from './format.js';
-import { loadUser, logOut } from './session.js';
-import { state, update } from './store.js';
+// The status of the cluster, which also tells whether this page's member answers.
+import { resource } from './resource.js';
+import { rights } from './rights.js';
+import { call, loginPrompt, publicStatus } from './session.js';
 
-const PAUSE_MS = 2000;
 const TIMEOUT_MS = 5000;
-const AGE_MS_MAX = 10_000;
 
-let timer = 0;
-let polls = 0;
-let listener = () => {};
-
-/** Starts to poll. Calls onWrite whenever the store has changed since the previous answer. */
-export function follow(onWrite) {
-  listener = onWrite;
-  document.addEventListener('visibilitychange', poll);
-  setInterval(() => isStale() && update(), 1000);
-  return poll();
-}
-
-/** Whether the status may no longer be true. It also ages while the tab is hidden or the computer sleeps. */
-export const isStale = () => state.outage !== null || (state.status !== null && Date.now() - state.receivedAt > AGE_MS_MAX);
-
-/** Asks now instead of after the pause, for example after an action. */
-export async function poll() {
-  clearTimeout(timer);
-  if (document.hidden) {
-    return;
-  }
-  update(); // A tab that was hidden must show at once that its status is old.
-  const own = ++polls;
-  const changes = await readStatus().catch((failure) => ({ outage: { error: failure instanceof Unreachable ? '' : failure.message } }));
-  if (own !== polls) {
-    return; // A later poll has begun, perhaps after a login.
-  }
-  const previous = state.status;
-  update(changes);
-  timer = setTimeout(poll, PAUSE_MS);
-  if (!state.outage && !state.isPublic) {
-    loadUser();
-    if (previous !== null && revisionOf(previous) !== revisionOf(state.status)) {
-      listener();
-    }
-  }
-}
-
-const revisionOf = (status) => number(status.header.revision);
+/** Its data has the `status`, whether it `isPublic`, and the failure with which the complete one was `refused`. */
+export const clusterStatus = () => resource('status', readStatus);
 
 /** Falls back to the public status, because a login needs a quorum, and a starting member can't check permissions. */
-async function readStatus() {
-  let status = null;
+async function readStatus(signal) {
   let refused = null;
-  try {
-    status = state.login ? null : await call('balsa/status', {}, TIMEOUT_MS);
-  } catch (failure) {
-    refused = failure;
-    if (failure instanceof ApiError && failure.needsLogin) {
-      logOut(hasToken() ? 'Your session has ended. Log in again.' : '');
+  if (loginPrompt() === null) {
+    try {
+      return { status: await call('balsa/status', {}, signal, TIMEOUT_MS), isPublic: false, refused };
+    } catch (failure) {
+      refused = failure;
     }
   }
-  const isPublic = status === null;
-  status ??= await call('balsa/public-status', {}, TIMEOUT_MS);
-  return { status, isPublic, refused, receivedAt: Date.now(), outage: null };
+  return { status: await publicStatus(signal, TIMEOUT_MS), isPublic: true, refused };
 }
 
-export const members = () => state.status?.members ?? [];
+const status = () => clusterStatus().data?.status;
+
+const isDoubtful = ({ state }) => state === 'stale' || state === 'failed';
+
+/** Whether the status may no longer be true. */
+export const isStale = () => isDoubtful(clusterStatus());
+
+/** Whether the member answers, but may lack changes that a majority has made. */
+export const mayBeBehind = () => !isStale() && (isDoubtful(rights()) || (status() !== undefined && !status().leader));
+
+/** Changes whenever a read of keys may have another result, and all the time while that is unknown. */
+export function storeVersion() {
+  const details = self()?.details;
+  if (!details || isStale()) {
+    return undefined;
+  }
+  return [status().header.revision, details.compact_revision, details.started_unix_ms, rights().data?.version].join();
+}
+
+export const members = () => status()?.members ?? [];
 
 /** The member that serves this page. */
-export const self = () => members().find(({ member }) => member.ID === state.status.header.member_id);
+export const self = () => members().find(({ member }) => member.ID === status().header.member_id);
 
-export const leader = () => members().find(({ member }) => member.ID === state.status.leader);
+export const leader = () => members().find(({ member }) => member.ID === status().leader);
 
 export const nameOf = (id) => {
   const found = members().find(({ member }) => member.ID === id);

@@ -1,6 +1,8 @@
 // The difference between two texts, line by line.
 
 const CELLS_MAX = 4_000_000;
+const RUN_MAX = 500;
+const LINES_MAX = 5000;
 
 /** Returns lines as { sign: ' ', '-' or '+', text }. Very different long texts are shown one after the other. */
 export function diff(oldText, newText) {
@@ -74,4 +76,22 @@ export function withoutDistantLines(lines, context = 3) {
     }
   });
   return hidden > 0 ? [...shown, { sign: '…', text: `${hidden} unchanged ${hidden === 1 ? 'line' : 'lines'}` }] : shown;
+}
+
+/** Shortens long runs of added or removed lines, and a very long result. Says how many lines are left out. */
+export function withoutLongRuns(lines) {
+  const shown = [];
+  let start = 0;
+  while (start < lines.length && shown.length < LINES_MAX) {
+    let end = start;
+    while (lines[end]?.sign === lines[start].sign) {
+      end++;
+    }
+    shown.push(...lines.slice(start, Math.min(end, start + RUN_MAX)));
+    if (end - start > RUN_MAX) {
+      shown.push({ sign: '…', text: `${end - start - RUN_MAX} more such lines` });
+    }
+    start = end;
+  }
+  return start < lines.length ? [...shown, { sign: '…', text: `${lines.length - start} more lines` }] : shown;
 }

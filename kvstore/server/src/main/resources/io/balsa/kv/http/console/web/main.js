@@ -1,72 +1,59 @@
-import { html } from './lit/lit-html.js';
-import { follow, self, titleOf } from './cluster.js';
+import { html, render } from './lit/lit-html.js';
+import { self, titleOf } from './cluster.js';
+import { renderWith, update } from './page.js';
+import { showDialog } from './parts/dialog.js';
 import { verdict } from './parts/report.js';
-import { parent, parse } from './route.js';
-import { loadUser } from './session.js';
-import { renderWith, state, update } from './store.js';
-import { access, openAccess } from './views/access.js';
-import { key, load as refreshKey, openKey } from './views/key.js';
-import { keys, openFolder, refreshFolder } from './views/keys.js';
+import { keepingOnly } from './resource.js';
+import { folderOf, route } from './route.js';
+import { loginPrompt } from './session.js';
+import { access } from './views/access.js';
+import { key } from './views/key.js';
+import { keepPlace, keys } from './views/keys.js';
 import { login } from './views/login.js';
 import { members } from './views/members.js';
 import { overview } from './views/overview.js';
 import { shell } from './views/shell.js';
-import { leaveWatch, openWatch, watch } from './views/watch.js';
+import { watch } from './views/watch.js';
 
-const browser = (now) => html`<div class="browser ${now.route.view}">
+const browser = (now) => html`<div class="browser ${now.view}">
   ${keys(now)}
-  ${now.route.view === 'key' ? key() : html`<p class="empty hint">Select a key to see its value and its history.</p>`}
+  ${now.view === 'key' ? key(now.key) : html`<p class="empty hint">Select a key to see its value and its history.</p>`}
 </div>`;
 
-/** What each view shows, what it reads when it opens, and what it reads again when the store has changed. */
-const VIEWS = {
-  overview: { show: overview },
-  keys: { show: browser, open: openFolder, refresh: refreshFolder },
-  key: {
-    show: browser,
-    open: (name) => {
-      openFolder(parent(name));
-      openKey(name);
-    },
-    refresh: () => {
-      refreshFolder();
-      refreshKey();
-    },
-  },
-  watch: { show: watch, open: openWatch },
-  members: { show: members },
-  access: { show: access, open: openAccess },
-};
+const VIEWS = { overview, keys: browser, key: browser, watch, members, access };
 
 /** The title of the browser's tab names the member, or what is wrong. */
-function titleFor(now) {
-  const { level, title } = verdict(now);
+function title() {
+  const { level, title } = verdict();
   const member = self() ? titleOf(self().member) : location.host;
   return `${level === 'ok' ? member : title} – Balsa`;
 }
 
-/** Opens the view in the address. Without a login, this waits, because a view is shown only after it was opened. */
-function open() {
-  if (state.login) {
-    return;
+const root = document.body.appendChild(document.createElement('div'));
+let former = route();
+
+function draw() {
+  const now = route();
+  const prompt = loginPrompt();
+  const page = keepingOnly(() => {
+    document.title = title();
+    return prompt === null ? shell(now, VIEWS[now.view](now)) : login(prompt);
+  });
+  const hasMoved = now.view !== former.view || now.key !== former.key;
+  const isSameFolder = folderOf(now) !== null && folderOf(now) === folderOf(former);
+  former = now;
+  if (hasMoved && isSameFolder && prompt === null) {
+    keepPlace(folderOf(now), () => render(page, root));
+  } else {
+    render(page, root);
+    if (hasMoved) {
+      scrollTo(0, 0);
+    }
   }
-  const route = parse(location.hash);
-  if (state.route.view === 'watch' && route.view !== 'watch') {
-    leaveWatch();
-  }
-  update({ route });
-  VIEWS[route.view].open?.(route.key);
+  showDialog(prompt === null);
 }
 
-function page(now) {
-  document.title = titleFor(now);
-  return now.login ? login(now.login) : shell(now, VIEWS[now.route.view].show(now));
-}
-
-addEventListener('hashchange', () => {
-  open();
-  scrollTo(0, 0);
-});
+addEventListener('hashchange', update);
 
 // As on many sites, a slash moves to the search field.
 addEventListener('keydown', (event) => {
@@ -78,7 +65,4 @@ addEventListener('keydown', (event) => {
   }
 });
 
-renderWith(page);
-await follow(() => VIEWS[state.route.view].refresh?.());
-await loadUser();
-open();
+renderWith(draw);

@@ -1,12 +1,14 @@
 // The address of a view: #/overview, #/keys/FOLDER, #/key/KEY, #/watch/PREFIX, #/members, #/access.
-import { fromLabel, toLabel } from './bytes.js';
+import { fromLabel, toLabel } from './notation.js';
 
 const VIEWS = ['overview', 'keys', 'key', 'watch', 'members', 'access'];
 
-export function parse(hash) {
-  const [, view = '', label = ''] = /^#\/([a-z]+)(?:\/(.*))?$/s.exec(hash) ?? [];
+/** The current view, and the key or prefix in its address. */
+export function route() {
+  const [, view = '', label = ''] = /^#\/([a-z]+)(?:\/(.*))?$/s.exec(location.hash) ?? [];
   try {
-    return VIEWS.includes(view) ? { view, key: fromLabel(decodeURIComponent(label)) } : { view: 'overview', key: '' };
+    const key = fromLabel(decodeURIComponent(label));
+    return VIEWS.includes(view) ? { view: view === 'key' && key === '' ? 'keys' : view, key } : { view: 'overview', key: '' };
   } catch {
     return { view: 'overview', key: '' };
   }
@@ -24,3 +26,6 @@ export function parent(key) {
   }
   return end > 0 ? key.slice(0, end + 1) : '';
 }
+
+/** The folder whose list a route shows, or null. A key that ends with a slash is listed in the folder of the same name. */
+export const folderOf = ({ view, key }) => (view === 'keys' ? key : view === 'key' ? parent(`${key}.`) : null);

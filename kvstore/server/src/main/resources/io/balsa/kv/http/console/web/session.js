@@ -1,80 +1,167 @@
-// The user who is logged in, and what this user may do.
-import { ApiError, call, hasToken, setToken } from './api.js';
-import { endOfPrefix, fromBase64, rangeLabel } from './bytes.js';
-import { state, update } from './store.js';
+// The login: who uses the page, and with which cluster. Every call is made in its name, and what was read ends with it.
+import { ApiError, UnknownOutcome, post, postStream } from './api.js';
+import { update } from './page.js';
+import { discardAll, discardShown } from './resource.js';
+import { link, route } from './route.js';
 
+const TIMEOUT_MS = 15_000;
+
+// The login lasts as long as this tab.
+const TOKEN = 'balsa-token';
 const NAME = 'balsa-user';
 
+const OTHER_CLUSTER = 'Another cluster now answers at this address. What this page had read from the former one is discarded.';
+
+/**
+ * `user` and `token` are null without authentication. While the page asks for a login, `prompt` says why, and `user` is still
+ * the former one. `hasRead` says whether that user has seen any data.
+ */
+let login = { user: sessionStorage.getItem(NAME), token: sessionStorage.getItem(TOKEN), prompt: null, hasRead: false };
+let cluster = null;
+
+/** What the user should know about the page's loss of its data, or ''. */
+export let announcement = '';
+
+export function announce(text) {
+  announcement = text;
+  update();
+}
+
+/** The name of the user who is logged in, or null. */
+export const userName = () => (login.token === null ? null : login.user);
+
+/** Why the page asks for a login, which may be ''; null if it doesn't. */
+export const loginPrompt = () => login.prompt;
+
+function replace(next) {
+  login = next;
+  if (next.token === null) {
+    sessionStorage.removeItem(TOKEN);
+    sessionStorage.removeItem(NAME);
+  } else {
+    sessionStorage.setItem(TOKEN, next.token);
+    sessionStorage.setItem(NAME, next.user);
+  }
+  discardShown();
+  update();
+}
+
+/** Discards all that the user has left, including the name of a key in the address. */
+function forgetUser() {
+  discardAll();
+  if (login.hasRead) {
+    const { view } = route();
+    history.replaceState(null, '', link(view === 'key' ? 'keys' : view));
+  }
+  login.hasRead = false;
+}
+
+/** Continues as a user, or with two nulls without authentication. */
+export function begin(user, token) {
+  if (user !== login.user) {
+    forgetUser();
+  }
+  replace({ user, token, prompt: null, hasRead: login.hasRead });
+}
+
+/** Asks for a login. The user's draft and watch wait for the same user. */
+export const endLogin = (prompt) => replace({ ...login, token: null, prompt });
+
 export async function logIn(name, password) {
-  setToken(null);
   const { token } = await call('auth/authenticate', { name, password });
-  setToken(token);
-  sessionStorage.setItem(NAME, name);
+  begin(name, token);
 }
 
-/** Without a reason, the user has asked for it, and the token is also ended on all members. */
-export function logOut(reason = '') {
-  if (reason === '' && hasToken()) {
-    call('balsa/logout').catch((failure) => {
-      if (!failure.needsLogin && !hasToken()) {
-        update({ login: { reason: 'The cluster hasn’t confirmed the logout. Your token may stay valid until it expires.' } });
-      }
-    });
-  }
-  setToken(null);
-  sessionStorage.removeItem(NAME);
-  update({ user: null, login: { reason }, status: null });
-}
-
-/** The name of the user who has logged in, or null. */
-export const userName = () => (hasToken() ? sessionStorage.getItem(NAME) : null);
-
-let loading = null;
-
-/** Reads the user's roles and permissions unless they are known. This fails without a quorum, so each poll tries again. */
-export function loadUser() {
-  loading ??= readUser().catch(() => {}).finally(() => (loading = null));
-  return loading;
-}
-
-async function readUser() {
-  const name = userName();
-  if (name === null || state.user) {
-    return;
-  }
-  const { roles = [] } = await call('auth/user/get', { name });
-  const permissions = [];
-  for (const role of roles) {
-    try {
-      permissions.push(...((await call('auth/role/get', { role })).perm ?? []));
-    } catch (failure) {
-      if (!(failure instanceof ApiError) || role !== 'root') {
-        throw failure;
-      }
+/** Empties the page at once, and then has the cluster end the token. */
+export async function logOut() {
+  const { token } = login;
+  forgetUser();
+  endLogin('');
+  const own = login;
+  try {
+    await post('balsa/logout', {}, token, limited(null, TIMEOUT_MS));
+  } catch (failure) {
+    if (!failure.needsLogin && own === login) {
+      endLogin('The cluster hasn’t confirmed the logout. Your token may stay valid until it expires.');
     }
   }
-  if (name === userName()) {
-    update({ user: { name, roles, permissions: permissions.map(decoded) } });
+}
+
+// The Back button can revive a page whose user has since logged out on a later one.
+addEventListener('pageshow', ({ persisted }) => {
+  if (persisted && sessionStorage.getItem(TOKEN) !== login.token) {
+    begin(sessionStorage.getItem(NAME), sessionStorage.getItem(TOKEN));
+  }
+});
+
+/** Ends a login that the member no longer accepts. */
+function noticeFailure(failure, own) {
+  if (failure instanceof ApiError && failure.needsLogin && own === login && own.prompt === null) {
+    const anonymous = own.hasRead ? 'Authentication is on. Log in to continue.' : '';
+    endLogin(own.token === null ? anonymous : 'Your session has ended. Log in again.');
   }
 }
 
-export const decoded = ({ permType = 'READ', key, range_end }) => ({
-  type: permType,
-  key: fromBase64(key),
-  end: fromBase64(range_end),
-});
-
-export const isRoot = () => state.user === null || state.user.roles.includes('root');
-
-/** The ranges that the user may read (READ) or change (WRITE), without those that are part of another one. */
-export function ranges(access) {
-  const all = state.user.permissions.filter(({ type }) => type.includes(access));
-  const isWithin = (inner, outer) =>
-    inner !== outer && startOf(outer) !== null && inner.key.startsWith(outer.key) && inner.key !== outer.key;
-  return all.filter((range) => !all.some((other) => isWithin(range, other)));
+/** Throws, and starts anew, if an answer is from another cluster than the earlier ones. */
+function requireSameCluster({ header }) {
+  const former = cluster;
+  cluster = header?.cluster_id ?? cluster;
+  if (former !== null && former !== cluster) {
+    forgetUser();
+    begin(null, null);
+    announce(OTHER_CLUSTER);
+    throw new Error(OTHER_CLUSTER);
+  }
 }
 
-export const rangeText = ({ key, end }) => rangeLabel(key, end);
+const limited = (signal, timeoutMs) => AbortSignal.any([AbortSignal.timeout(timeoutMs), ...(signal ? [signal] : [])]);
 
-/** The folder or key at which the user can start to browse a range. */
-export const startOf = ({ key, end }) => (end !== '' && end === endOfPrefix(key) ? key : null);
+/** Makes a call that changes nothing. */
+export async function call(path, body, signal, timeoutMs = TIMEOUT_MS) {
+  const own = login;
+  try {
+    const answer = await post(path, body, own.token, limited(signal, timeoutMs));
+    requireSameCluster(answer);
+    own.hasRead ||= path.startsWith('balsa/');
+    return answer;
+  } catch (failure) {
+    noticeFailure(failure, own);
+    throw failure;
+  }
+}
+
+/** Reads the public status, which says nothing about the login. A member that is starting may not know its cluster yet. */
+export const publicStatus = (signal, timeoutMs) => post('balsa/public-status', {}, null, limited(signal, timeoutMs));
+
+/** Makes a call that changes something. Every failure except UnknownOutcome means that nothing has changed. */
+export async function change(path, body = {}) {
+  const own = login;
+  // Since the page's last call, another cluster may have taken the address.
+  await call('cluster/member/list', {});
+  if (own !== login) {
+    throw new Error('Your session had ended, so nothing was changed.');
+  }
+  try {
+    return await call(path, body);
+  } catch (failure) {
+    throw failure instanceof ApiError && failure.hadNoEffect ? failure : new UnknownOutcome(failure.message, { cause: failure });
+  }
+}
+
+/** Yields the answers to a request for a watch. Throws if the member cancels it for another reason than a compaction. */
+export async function* watchAnswers(create_request, signal) {
+  const own = login;
+  try {
+    for await (const answer of postStream('watch', { create_request }, own.token, signal)) {
+      signal.throwIfAborted();
+      requireSameCluster(answer);
+      if (answer.canceled && !(answer.compact_revision > 0)) {
+        throw new ApiError({ message: answer.cancel_reason || 'the member has cancelled the watch' });
+      }
+      yield answer;
+    }
+  } catch (failure) {
+    noticeFailure(failure, own);
+    throw failure;
+  }
+}

@@ -1,7 +1,7 @@
 // The clients and the key prefixes that cause the most load.
 import { html } from '../lit/lit-html.js';
 import { number, rate, size } from '../format.js';
-import { isRoot } from '../session.js';
+import { isRoot, rights } from '../rights.js';
 
 const ROWS = 5;
 
@@ -9,7 +9,7 @@ export function heaviest(title, sources = []) {
   return html`<section class="panel load">
     <h2>${title} <small>per second</small></h2>
     ${sources.length === 0
-      ? html`<p class="empty">${isRoot() ? 'None reported in the last ten seconds.' : 'Only users with the role root see them.'}</p>`
+      ? html`<p class="empty">${rights().data && !isRoot() ? 'Only users with the role root see them.' : 'None reported in the last ten seconds.'}</p>`
       : html`<table class="grid">
           <thead><tr><td></td><th>Reads</th><th>Writes</th><th>Traffic</th><th>Rejected</th></tr></thead>
           <tbody>${sources.slice(0, ROWS).map(row)}</tbody>

@@ -1,6 +1,6 @@
 // Shows the health report. The member judges the cluster; this page only notices when the report is too old.
 import { html } from '../lit/lit-html.js';
-import { isStale } from '../cluster.js';
+import { clusterStatus, isStale } from '../cluster.js';
 import { clock } from '../format.js';
 
 const SEVERITIES = {
@@ -13,19 +13,21 @@ const UNKNOWN = { level: 'unknown', label: 'Unknown' };
 const styleOf = ({ severity = 'OK' }) => SEVERITIES[severity] ?? UNKNOWN;
 
 /** Returns { level, label, title } for the whole cluster. */
-export function verdict({ status }) {
+export function verdict() {
+  const status = clusterStatus().data?.status;
   if (!status?.health || isStale()) {
     return { ...UNKNOWN, title: 'No current report' };
   }
   return { ...styleOf(status.health), title: status.health.findings?.[0].summary ?? status.health.summary };
 }
 
-export function report(state) {
-  const { level, label } = verdict(state);
-  const { summary, findings = [], unknown = [], restriction } = state.status.health ?? {};
+export function report() {
+  const { data, readAt } = clusterStatus();
+  const { level, label } = verdict();
+  const { summary, findings = [], unknown = [], restriction } = data.status.health ?? {};
   return html`<section class="report" aria-label="Health">
     <p class="notice ${level}" role="status">
-      <strong>${label}.</strong> ${isStale() ? `The last report is from ${clock(state.receivedAt)}: ` : ''}${summary}
+      <strong>${label}.</strong> ${isStale() ? `The last report is from ${clock(readAt)}: ` : ''}${summary}
     </p>
     ${findings.map(finding)}
     ${unknown.length > 0 ? html`<p class="notice"><strong>Unknown:</strong> ${unknown.join('; ')}</p>` : ''}

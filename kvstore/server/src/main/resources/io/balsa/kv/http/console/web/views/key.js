@@ -1,255 +1,234 @@
 // One key: its value at any revision that isn't compacted, what has changed, and its lease.
 import { html } from '../lit/lit-html.js';
-import { call } from '../api.js';
-import { fromBase64, fromText, toBase64, toLabel, toText } from '../bytes.js';
-import { leader } from '../cluster.js';
-import { diff, withoutDistantLines } from '../diff.js';
+import { fromBase64, toBase64 } from '../bytes.js';
+import { storeVersion } from '../cluster.js';
 import { count, duration, hexId, moment, number, size } from '../format.js';
-import { ask } from '../parts/dialog.js';
-import { notice, refusal } from '../parts/message.js';
-import { link, parent } from '../route.js';
-import { update } from '../store.js';
-import { formatOf, show } from '../values.js';
-import { refreshFolder } from './keys.js';
+import { nameLabel, toLabel } from '../notation.js';
+import { update } from '../page.js';
+import { ask, field } from '../parts/dialog.js';
+import { behindNotice, known, notice } from '../parts/message.js';
+import { resource, whileShown } from '../resource.js';
+import { mayChange } from '../rights.js';
+import { folderOf, link } from '../route.js';
+import { call, change } from '../session.js';
+import { compare, formatOf, show } from '../values.js';
 
 const FORMATS = { json: 'JSON', text: 'Text', hex: 'Hex', changes: 'Changes' };
+const PAGE = 20;
+const CHANGES_PER_CALL = 100;
 
-let item = empty('');
+/** Above this size, the former value would take too much of the limit of a request. */
+const COMPARED_BYTES_MAX = 4096;
 
-function empty(key) {
-  return {
-    key,
-    changes: [],
-    hasMore: false,
-    compacted: 0,
-    /** The revision that is shown; 0 for the latest one. */
-    revision: 0,
-    /** The revision with which it is compared; 0 for the change before it. */
-    base: 0,
-    /** Values by revision. */
-    values: new Map(),
-    format: '',
-    lease: null,
-    failure: null,
-  };
+/** Reads a key's changes, newest first. With `before`, only those before that revision. */
+async function readChanges(key, wanted, before, signal) {
+  const changes = [];
+  let page;
+  do {
+    const limit = Math.min(wanted - changes.length, CHANGES_PER_CALL);
+    page = await call('balsa/history', { key: toBase64(key), before: changes.at(-1)?.revision ?? before, limit }, signal);
+    changes.push(...(page.changes ?? []));
+  } while (page.more && changes.length < wanted);
+  return { changes, hasMore: page.more ?? false, compacted: number(page.compact_revision) };
 }
 
-export function openKey(key) {
-  if (item.key !== key || item.changes.length === 0) {
-    item = empty(key);
-    load();
+/** Reads a change and the one before it; nothing if the change was compacted. */
+async function readChangeAt(key, revision, signal) {
+  const { changes } = await readChanges(key, 2, String(BigInt(revision) + 1n), signal);
+  return changes[0]?.revision === revision ? changes : [];
+}
+
+/** Returns the change with its `bytes`, which are null for a deletion. Reuses a value that was read before. */
+async function withValue(key, one, compacted, former, signal) {
+  const same = [former?.shown, former?.base].find((other) => other?.revision === one.revision && other.unix_ms === one.unix_ms);
+  if (one.deleted || same) {
+    return same ?? { ...one, bytes: null };
   }
-}
-
-/** Reads the latest changes of the open key. */
-export async function load() {
-  const now = item;
-  try {
-    const page = await call('balsa/history', { key: toBase64(now.key) });
-    Object.assign(now, merge(now, page.changes ?? [], page.more ?? false), {
-      compacted: number(page.compact_revision),
-      failure: null,
-    });
-    await Promise.all([readShown(now), readLease(now)]);
-  } catch (failure) {
-    now.failure = failure;
+  // A value may be older than the oldest readable revision, at which it is still the current one.
+  const revision = Math.max(number(one.revision), compacted);
+  const { kvs = [] } = await call('kv/range', { key: toBase64(key), revision, serializable: true }, signal);
+  if (kvs[0]?.mod_revision !== one.revision) {
+    throw new Error(`The value at revision ${count(one.revision)} was compacted.`);
   }
-  update();
+  return { ...one, bytes: fromBase64(kvs[0].value) };
 }
 
-/** Keeps older pages that the user has opened, if they continue the latest one. */
-function merge(now, latest, hasMore) {
-  const last = latest.at(-1)?.revision;
-  const at = now.changes.findIndex(({ revision }) => revision === last);
-  return at < 0
-    ? { changes: latest, hasMore }
-    : { changes: [...latest, ...now.changes.slice(at + 1)], hasMore: at + 1 < now.changes.length ? now.hasMore : hasMore };
-}
-
-async function loadMore() {
-  const now = item;
-  try {
-    const page = await call('balsa/history', { key: toBase64(now.key), before: now.changes.at(-1).revision });
-    now.changes.push(...(page.changes ?? []));
-    now.hasMore = page.more ?? false;
-  } catch (failure) {
-    now.failure = failure;
+/** Reads all that the view shows, so that its parts always belong together. */
+async function readKey(key, choices, signal, former) {
+  const history = await readChanges(key, choices.length, 0, signal);
+  const [chosen, before] = choices.revision ? await readChangeAt(key, choices.revision, signal) : history.changes;
+  if (!chosen) {
+    return { ...history, lost: choices.revision };
   }
-  update();
-}
-
-const shown = (now) => now.changes.find(({ revision }) => number(revision) === now.revision) ?? now.changes[0];
-
-const baseOf = (now) =>
-  now.changes.find(({ revision }) => number(revision) === now.base) ?? now.changes[now.changes.indexOf(shown(now)) + 1];
-
-/** Reads the latest value, which can be edited, and the values that the page shows, each revision once. */
-async function readShown(now) {
-  for (const change of [now.changes[0], shown(now), now.format === 'changes' ? baseOf(now) : null]) {
-    if (!change || change.deleted || now.values.has(change.revision)) {
-      continue;
-    }
-    const { kvs = [] } = await call('kv/range', {
-      key: toBase64(now.key),
-      // A value may be older than the oldest readable revision, at which it is still the current one.
-      revision: Math.max(number(change.revision), now.compacted),
-      serializable: true,
-    });
-    if (kvs[0]?.mod_revision !== change.revision) {
-      throw new Error(`The value at revision ${count(change.revision)} was compacted.`);
-    }
-    now.values.set(change.revision, fromBase64(kvs[0].value));
+  const shown = await withValue(key, chosen, history.compacted, former, signal);
+  const format = choices.format || formatOf(shown.bytes ?? '');
+  if (format !== 'changes') {
+    return { ...history, shown, format, content: shown.bytes === null ? null : show(shown.bytes, format) };
   }
-}
-
-async function readLease(now) {
-  const id = now.changes[0]?.lease;
-  now.lease = id && leader() ? await call('lease/timetolive', { ID: id }).catch(() => null) : null;
-}
-
-async function select(changes) {
-  Object.assign(item, changes);
-  update();
-  try {
-    await readShown(item);
-  } catch (failure) {
-    item.failure = failure;
-  }
-  update();
+  const other = (choices.base && (await readChangeAt(key, choices.base, signal))[0]) || before;
+  const base = other && (await withValue(key, other, history.compacted, former, signal));
+  return { ...history, shown, base, format, content: base && compare(base.bytes, shown.bytes) };
 }
 
 /**
- * Writes only if nobody else has made a later change. A dialog passes the key and the change that it shows, because the
- * page behind it follows the store.
+ * Runs an operation unless the key differs from what the user has `seen`. Returns null, or else the key as it is now. A store that
+ * was created anew repeats revisions under the same cluster ID, so small values are compared, too.
  */
-async function write(shownKey, latest, operation) {
-  const key = toBase64(shownKey);
-  const unchanged = { key, target: 'MOD', result: 'EQUAL', mod_revision: latest.deleted ? 0 : latest.revision };
-  const { succeeded } = await call('kv/txn', { compare: [unchanged], success: [operation(key)] });
-  await load();
-  refreshFolder();
-  if (!succeeded) {
-    throw new Error('The key has changed since you opened it. Close this dialog to see the new value.');
+async function unlessChanged(name, seen, operation) {
+  const key = toBase64(name);
+  const compares = [{ key, target: 'MOD', result: 'EQUAL', mod_revision: seen.revision }];
+  if (seen.bytes !== null && seen.bytes.length <= COMPARED_BYTES_MAX) {
+    compares.push({ key, target: 'VALUE', result: 'EQUAL', value: toBase64(seen.bytes) });
   }
+  const { succeeded, responses } = await change('kv/txn', { compare: compares, success: [operation], failure: [{ request_range: { key } }] });
+  const [now] = responses[0].response_range?.kvs ?? [];
+  return succeeded ? null : { revision: now?.mod_revision ?? 0, bytes: now ? fromBase64(now.value) : null };
 }
 
-function edit() {
-  const shownKey = item.key;
-  const latest = item.changes[0];
-  if (!item.values.has(latest.revision)) {
-    return; // The page is reading a later change.
-  }
-  const text = toText(item.values.get(latest.revision));
+/** Shows the other client's change. The user must confirm it, so that a second click can't replace it unseen. */
+function conflict({ revision, bytes }, label) {
+  const now = bytes === null ? html`<p>It was deleted.</p>` : html`<p>Since revision ${count(revision)}, its value is:</p>${text(show(bytes, 'text'))}`;
+  const detail = html`${now} ${field({ name: 'seen', label, type: 'checkbox', required: true })}`;
+  return Object.assign(new Error('The key has changed since you opened it.'), { detail });
+}
+
+function edit(key, shown) {
+  let seen = shown;
   ask({
-    title: `Edit ${toLabel(item.key)}`,
-    text: text === null ? 'The current value isn’t text. Saving replaces it.' : '',
-    fields: [{ name: 'value', label: 'Value', type: 'area', value: text ?? '' }],
+    title: `Edit ${toLabel(key)}`,
+    fields: [{ name: 'value', label: 'Value', type: 'bytes', value: shown.bytes }],
     action: 'Save',
-    run: ({ value }) => {
-      const bytes = toBase64(fromText(value.replace(/\r?\n/g, text?.includes('\r\n') ? '\r\n' : '\n')));
-      return write(shownKey, latest, (key) => ({ request_put: { key, value: bytes, lease: latest.lease ?? 0 } }));
+    run: async ({ value }) => {
+      const request_put = { key: toBase64(key), value: toBase64(value), ignore_lease: seen.bytes !== null };
+      const now = await unlessChanged(key, seen, { request_put });
+      // The key may have the value from an earlier attempt, whose outcome was unknown.
+      if (now && now.bytes !== value) {
+        seen = now;
+        throw conflict(now, 'Save my value anyway');
+      }
     },
   });
 }
 
-function remove() {
-  const shownKey = item.key;
-  const latest = item.changes[0];
+function remove(key, shown) {
+  let seen = shown;
   ask({
-    title: `Delete ${toLabel(item.key)}?`,
+    title: `Delete ${toLabel(key)}?`,
     text: 'Its value remains in the history until the next compaction.',
     action: 'Delete',
     isDangerous: true,
-    run: () => write(shownKey, latest, (key) => ({ request_delete_range: { key } })),
+    run: async () => {
+      const now = await unlessChanged(key, seen, { request_delete_range: { key: toBase64(key) } });
+      if (now && now.bytes !== null) {
+        seen = now;
+        throw conflict(now, 'Delete it anyway');
+      }
+    },
   });
 }
 
-export function key() {
-  const { changes, failure } = item;
-  const latest = changes[0];
+export function key(name) {
+  // An empty `revision` stands for the latest one, an empty `base` for the change before it, and an empty `format` for the best one.
+  const choices = whileShown(`choices ${name}`, () => ({ revision: '', base: '', format: '', length: PAGE }));
+  const choose = (changes) => {
+    Object.assign(choices, changes);
+    update();
+  };
+  const version = storeVersion();
+  const item = resource(`key ${name}`, (signal, former) => readKey(name, { ...choices }, signal, former), version && version + JSON.stringify(choices));
+  const folder = folderOf({ view: 'key', key: name });
+  const parts = (data) =>
+    data.changes.length === 0
+      ? html`<p class="empty">This key doesn’t exist.</p>`
+      : html`${facts(name, data)} ${value(data, choose)} ${history(data, choose)}`;
   return html`<section class="panel item" aria-label="Key">
-    <a class="back" href=${link('keys', parent(item.key))}>‹ ${toLabel(parent(item.key)) || 'All keys'}</a>
-    <h2 class="path">${toLabel(item.key)}</h2>
-    ${refusal(failure)}
-    ${latest ? html`${facts(latest)} ${value()} ${history()}` : failure ? '' : html`<p class="empty">This key doesn’t exist.</p>`}
+    <a class="back" href=${link('keys', folder)}>‹ ${toLabel(folder) || 'All keys'}</a>
+    <h2 class="path">${toLabel(name)}</h2>
+    ${behindNotice()} ${known(item, parts)}
   </section>`;
 }
 
-function facts(latest) {
-  const { lease } = item;
+function facts(name, { changes: [latest], shown }) {
+  const mayEdit = shown?.revision === latest.revision && !latest.deleted && mayChange({ key: name, end: '' });
   return html`<div class="tools">
     <dl class="facts">
       <div><dt>Revision</dt><dd>${count(latest.revision)}</dd></div>
       ${latest.deleted ? '' : html`<div><dt>Version</dt><dd>${count(latest.version)}</dd></div>
         <div><dt>Size</dt><dd>${size(latest.value_size)}</dd></div>`}
-      ${latest.lease
-        ? html`<div><dt>Lease</dt><dd>${hexId(latest.lease)}${lease?.TTL > 0 ? html` <small>expires in ${duration(number(lease.TTL))}</small>` : ''}</dd></div>`
-        : ''}
+      ${latest.lease ? html`<div><dt>Lease</dt><dd>${hexId(latest.lease)} <small>${expiry(latest.lease)}</small></dd></div>` : ''}
     </dl>
-    ${latest.deleted ? '' : html`<button ?disabled=${!item.values.has(latest.revision)} @click=${edit}>Edit</button><button class="danger" @click=${remove}>Delete</button>`}
+    ${mayEdit ? html`<button @click=${() => edit(name, shown)}>Edit</button><button class="danger" @click=${() => remove(name, shown)}>Delete</button>` : ''}
   </div>`;
 }
 
-function value() {
-  const change = shown(item);
-  const isLatest = change === item.changes[0];
-  const bytes = item.values.get(change.revision);
-  const format = item.format || formatOf(bytes ?? '');
-  const title = isLatest ? 'Value' : `Value at revision ${count(change.revision)}`;
+function expiry(ID) {
+  const { state, data } = resource(`lease ${ID}`, (signal) => call('lease/timetolive', { ID }, signal));
+  if (state !== 'fresh') {
+    return state === 'loading' ? '' : 'its remaining time is unknown';
+  }
+  return number(data.TTL) < 0 ? 'has expired' : `expires in ${duration(number(data.TTL))}`;
+}
+
+const text = (content) => html`<pre class="value" tabindex="0">${content.text || html`<i>(empty)</i>`}</pre>${remarks(content)}`;
+
+const remarks = ({ notes }) => (notes.length > 0 ? html`<p><small>${notes.join(' ')}</small></p>` : '');
+
+function value(data, choose) {
+  const { changes, shown, lost, format, content } = data;
+  const toLatest = html`<button class="quiet" @click=${() => choose({ revision: '', base: '' })}>Show the latest</button>`;
+  if (!shown) {
+    return notice('plain', `Revision ${count(lost)} was compacted.`, '', toLatest);
+  }
+  const isLatest = shown.revision === changes[0].revision;
   return html`
     <div class="value-bar">
-      <h3>${title}</h3>
-      ${isLatest ? '' : html`<button class="quiet" @click=${() => select({ revision: 0, base: 0 })}>Show the latest</button>`}
+      <h3>${isLatest ? 'Value' : `Value at revision ${count(shown.revision)}`}</h3>
+      ${isLatest ? '' : toLatest}
       <div class="choice" role="group" aria-label="Format">
         ${Object.entries(FORMATS).map(
-          ([name, text]) => html`<button aria-pressed=${name === format} @click=${() => select({ format: name })}>${text}</button>`,
+          ([name, label]) => html`<button aria-pressed=${name === format} @click=${() => choose({ format: name })}>${label}</button>`,
         )}
       </div>
     </div>
-    ${format === 'changes' ? changesView(change) : change.deleted ? notice('plain', 'The key was deleted at this revision.') : html`<pre class="value" tabindex="0">${bytes === undefined ? '' : show(bytes, format) || '(empty)'}</pre>`}`;
+    ${format === 'changes' ? difference(data, choose) : shown.deleted ? notice('plain', 'The key was deleted at this revision.') : text(content)}`;
 }
 
-function changesView(change) {
-  const base = baseOf(item);
-  const later = item.changes.filter((one) => one !== change);
-  if (!base) {
+function difference({ changes, shown, base, content }, choose) {
+  const others = changes.filter(({ revision }) => revision !== shown.revision);
+  if (!base && others.length === 0) {
     return notice('plain', 'There is no other revision to compare with.');
   }
-  const old = item.values.get(base.revision) ?? '';
-  const now = item.values.get(change.revision) ?? '';
-  const format = [old, now].some((bytes) => toText(bytes) === null) ? 'hex' : 'json';
-  const lines = withoutDistantLines(diff(show(old, format), show(now, format)));
+  const isListed = !base || others.some(({ revision }) => revision === base.revision);
+  const option = ({ revision, deleted }) =>
+    html`<option value=${revision} .selected=${revision === base?.revision}>revision ${count(revision)}${deleted ? ' (deleted)' : ''}</option>`;
+  const line = ({ sign, text: words }) =>
+    html`<span class=${{ '+': 'added', '-': 'removed', '…': 'skipped' }[sign] ?? ''}>${sign} ${words}\n</span>`;
   return html`
     <label class="base">Compared with
-      <select @change=${(event) => select({ base: Number(event.target.value) })}>
-        ${later.map(
-          ({ revision, deleted }) =>
-            html`<option value=${revision} ?selected=${revision === base.revision}>revision ${count(revision)}${deleted ? ' (deleted)' : ''}</option>`,
-        )}
+      <select @change=${(event) => choose({ base: event.target.value })}>
+        ${base ? '' : html`<option value="" selected>Choose…</option>`}
+        ${(isListed ? others : [...others, base]).map(option)}
       </select>
     </label>
-    <pre class="value diff" tabindex="0">${lines.some(({ sign }) => sign !== ' ' && sign !== '…')
-      ? lines.map(({ sign, text }) => html`<span class=${{ '+': 'added', '-': 'removed', '…': 'skipped' }[sign] ?? ''}>${sign} ${text}
-</span>`)
-      : 'Both revisions have the same value.'}</pre>`;
+    ${base
+      ? html`<pre class="value diff" tabindex="0">${content.lines.length > 0 ? content.lines.map(line) : 'Both revisions have the same value.'}</pre>
+          ${remarks(content)}`
+      : notice('plain', 'The history has no earlier revision.')}`;
 }
 
-function history() {
-  const current = shown(item);
+function history({ changes, shown, hasMore, compacted }, choose) {
+  // The first row follows the key, as when it was opened.
+  const row = (one, at) => html`<li>
+    <button aria-pressed=${one.revision === shown?.revision} @click=${() => choose({ revision: at === 0 ? '' : one.revision, base: '' })}>
+      <span>revision ${count(one.revision)}</span>
+      <small class="stamp">${one.unix_ms ? moment(one.unix_ms) : ''}${one.user ? html` by <bdi>${nameLabel(one.user)}</bdi>` : ''}</small>
+      <small>${one.deleted ? 'deleted' : `version ${count(one.version)} · ${size(one.value_size)}`}</small>
+    </button>
+  </li>`;
   return html`
     <h3>History</h3>
-    <ol class="history">
-      ${item.changes.map(
-        (change) => html`<li>
-          <button aria-pressed=${change === current} @click=${() => select({ revision: number(change.revision), base: 0 })}>
-            <span>revision ${count(change.revision)}</span>
-            <small class="stamp">${change.unix_ms ? moment(change.unix_ms) : ''}${change.user ? html` by <bdi>${toLabel(fromText(change.user))}</bdi>` : ''}</small>
-            <small>${change.deleted ? 'deleted' : `version ${count(change.version)} · ${size(change.value_size)}`}</small>
-          </button>
-        </li>`,
-      )}
-    </ol>
-    ${item.hasMore
-      ? html`<button class="more" @click=${loadMore}>Show older revisions</button>`
-      : html`<p class="empty">${item.compacted > 0 ? `Changes before revision ${count(item.compacted)} were compacted.` : 'This is the complete history.'}</p>`}`;
+    <ol class="history">${changes.map(row)}</ol>
+    ${hasMore
+      ? html`<button class="more" @click=${() => choose({ length: changes.length + PAGE })}>Show older revisions</button>`
+      : html`<p class="empty">${compacted > 0 ? `Changes before revision ${count(compacted)} were compacted.` : 'This is the complete history.'}</p>`}`;
 }

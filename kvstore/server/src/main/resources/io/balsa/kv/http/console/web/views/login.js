@@ -1,30 +1,38 @@
 import { html } from '../lit/lit-html.js';
-import { poll } from '../cluster.js';
+import { clusterStatus } from '../cluster.js';
+import { update } from '../page.js';
 import { refusal } from '../parts/message.js';
 import { report } from '../parts/report.js';
-import { loadUser, logIn } from '../session.js';
-import { state, update } from '../store.js';
+import { resource, whileShown } from '../resource.js';
+import { announcement, begin, call, logIn } from '../session.js';
 
-async function submit(event) {
+async function submit(event, form) {
   event.preventDefault();
   const { name, password } = Object.fromEntries(new FormData(event.target));
-  update({ login: { isBusy: true } });
-  try {
-    await logIn(name, password);
-    update({ login: null });
-    await poll();
-    await loadUser();
-    dispatchEvent(new HashChangeEvent('hashchange'));
-  } catch (failure) {
-    update({ login: { failure } });
+  Object.assign(form, { isBusy: true, failure: null });
+  update();
+  form.failure = await logIn(name, password).catch((failure) => failure);
+  form.isBusy = false;
+  update();
+}
+
+/** Nobody can log in once authentication is off, and nobody has to. */
+async function leaveIfOpen(signal) {
+  const { enabled } = await call('auth/status', {}, signal);
+  if (!enabled) {
+    await call('cluster/member/list', {}, signal); // Fails at a listener that serves only users.
+    signal.throwIfAborted();
+    begin(null, null);
   }
 }
 
-export const login = ({ reason = '', failure = null, isBusy = false }) => html`
-  <main class="login">
-    <form @submit=${submit}>
+export function login(prompt) {
+  const form = whileShown('login', () => ({ isBusy: false, failure: null }));
+  resource('authentication', leaveIfOpen);
+  return html`<main class="login">
+    <form @submit=${(event) => submit(event, form)}>
       <h1><img src="icon.svg" alt=""> Balsa</h1>
-      <p>${reason || `Log in to ${location.host}.`}</p>
+      <p>${announcement} ${prompt || `Log in to ${location.host}.`}</p>
       <div class="field">
         <label for="name">User</label>
         <input id="name" name="name" required autofocus autocomplete="username" autocapitalize="none" spellcheck="false">
@@ -33,8 +41,9 @@ export const login = ({ reason = '', failure = null, isBusy = false }) => html`
         <label for="password">Password</label>
         <input id="password" name="password" type="password" required autocomplete="current-password">
       </div>
-      ${refusal(failure)}
-      <button class="main" ?disabled=${isBusy}>Log in</button>
+      ${refusal(form.failure)}
+      <button class="main" ?disabled=${form.isBusy}>Log in</button>
     </form>
-    ${state.status ? report(state) : ''}
+    ${clusterStatus().data ? report() : ''}
   </main>`;
+}

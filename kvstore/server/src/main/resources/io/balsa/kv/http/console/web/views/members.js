@@ -1,16 +1,17 @@
 import { html } from '../lit/lit-html.js';
-import { call } from '../api.js';
-import { leader, nameOf, self, titleOf } from '../cluster.js';
+import { clusterStatus, leader, nameOf, self, titleOf } from '../cluster.js';
 import { duration, hexId, number, plural } from '../format.js';
 import { ask } from '../parts/dialog.js';
 import { refusal } from '../parts/message.js';
+import { isRoot } from '../rights.js';
+import { change } from '../session.js';
 import { role } from './overview.js';
 
 const votersOf = (status) => status.members.filter((one) => !one.member.isLearner && !one.pending_voter);
 
 const quorumOf = (voters) => `${plural(voters, 'voter')}, of which ${Math.floor(voters / 2) + 1} must work`;
 
-function add(status) {
+function add() {
   ask({
     title: 'Add a member',
     text: 'First add the member here, then start it. It copies all data from the leader.',
@@ -26,22 +27,25 @@ function add(status) {
     ],
     action: 'Add',
     run: async ({ url, learner }) => {
-      await call('cluster/member/add', { peerURLs: [url], isLearner: learner === 'on' });
-      return startCommand(url, status);
+      const { members: all } = await change('cluster/member/add', { peerURLs: [url], isLearner: learner });
+      return startCommand(url, all);
     },
   });
 }
 
-function startCommand(url, status) {
-  const initial = status.members.flatMap(({ member }) =>
+/** A word for a shell. */
+const quoted = (word) => (/^[\w.,:=/@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+
+function startCommand(url, all) {
+  const initial = all.flatMap((member) =>
     (member.name ? member.peerURLs : []).map((peer) => `${member.name}=${peer}`),
   );
   return html`<p>The member is added. Now start it on its host, with a name and a client URL of your choice:</p>
     <pre class="value" tabindex="0">balsa --name NAME \\
   --initial-cluster-state existing \\
-  --initial-cluster ${[...initial, `NAME=${url}`].join(',')} \\
-  --initial-advertise-peer-urls ${url} \\
-  --listen-peer-urls ${url} \\
+  --initial-cluster ${quoted([...initial, `NAME=${url}`].join(','))} \\
+  --initial-advertise-peer-urls ${quoted(url)} \\
+  --listen-peer-urls ${quoted(url)} \\
   --listen-client-urls http://HOST:2379 \\
   --advertise-client-urls http://HOST:2379</pre>`;
 }
@@ -51,7 +55,7 @@ function lead({ member }) {
     title: `Move leadership to ${titleOf(member)}?`,
     text: `${titleOf(member)} becomes the leader, and ${nameOf(leader().member.ID)} a follower. Writes wait for a moment; none are lost.`,
     action: 'Move leadership',
-    run: async () => void (await call('balsa/move-leader', { targetID: member.ID })),
+    run: async () => void (await change('balsa/move-leader', { targetID: member.ID })),
   });
 }
 
@@ -61,7 +65,7 @@ function promote({ member }, status) {
     title: `Promote ${titleOf(member)}?`,
     text: `It becomes a voter. The cluster then has ${quorumOf(after)}.`,
     action: 'Promote',
-    run: async () => void (await call('cluster/member/promote', { ID: member.ID })),
+    run: async () => void (await change('cluster/member/promote', { ID: member.ID })),
   });
 }
 
@@ -72,16 +76,17 @@ function remove({ member }, status) {
     text: `It leaves the cluster for good and stops. To return, it must be added again, with an empty data directory. The cluster then has ${quorumOf(after)}.`,
     action: 'Remove',
     isDangerous: true,
-    run: async () => void (await call('cluster/member/remove', { ID: member.ID })),
+    run: async () => void (await change('cluster/member/remove', { ID: member.ID })),
   });
 }
 
-export function members({ status, isPublic, refused }) {
+export function members() {
+  const { status, isPublic, refused } = clusterStatus().data ?? {};
   if (!status || isPublic) {
     return refusal(refused) || html`<p class="empty">Asking the members…</p>`;
   }
   return html`<section class="panel wide">
-    <div class="tools"><h1>Members</h1><button @click=${() => add(status)}>Add a member</button></div>
+    <div class="tools"><h1>Members</h1>${isRoot() ? html`<button @click=${add}>Add a member</button>` : ''}</div>
     <table class="members">
       <thead><tr><th>Member</th><th>ID</th><th>Peer URL</th><th>Client URL</th><th>Running</th><th>Actions</th></tr></thead>
       <tbody>${status.members.map((one) => row(one, status))}</tbody>
@@ -99,7 +104,7 @@ function versionNote({ members, store_version }) {
 function row(one, status) {
   const { member, details } = one;
   const running = details ? duration((Date.now() - number(details.started_unix_ms)) / 1000) : '–';
-  const mayLead = details && votersOf(status).includes(one) && leader() && one !== leader();
+  const mayLead = isRoot() && details && votersOf(status).includes(one) && leader() && one !== leader();
   return html`<tr class=${details ? '' : 'silent'}>
     <th scope="row"><span class="name">${titleOf(member)}</span> ${role(one)} ${one === self() ? html`<small>this page</small>` : ''}</th>
     <td data-label="ID" class="code">${hexId(member.ID)}</td>
@@ -108,8 +113,8 @@ function row(one, status) {
     <td data-label="Running">${running} ${details ? html`<small>${details.version}, supports store version ${details.supported_version}</small>` : ''}</td>
     <td data-label="Actions" class="actions">
       ${mayLead ? html`<button @click=${() => lead(one)}>Make leader</button>` : ''}
-      ${member.isLearner ? html`<button @click=${() => promote(one, status)}>Promote</button>` : ''}
-      ${status.members.length > 1 ? html`<button class="danger" @click=${() => remove(one, status)}>Remove</button>` : ''}
+      ${isRoot() && member.isLearner ? html`<button @click=${() => promote(one, status)}>Promote</button>` : ''}
+      ${isRoot() && status.members.length > 1 ? html`<button class="danger" @click=${() => remove(one, status)}>Remove</button>` : ''}
     </td>
   </tr>`;
 }

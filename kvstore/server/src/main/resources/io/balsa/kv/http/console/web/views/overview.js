@@ -1,25 +1,27 @@
 import { html } from '../lit/lit-html.js';
-import { call } from '../api.js';
-import { leader, nameOf, self, titleOf } from '../cluster.js';
+import { clusterStatus, leader, nameOf, self, titleOf } from '../cluster.js';
 import { ago, count, duration, millis, moment, number, plural, rate, size } from '../format.js';
 import { chart, sum } from '../parts/chart.js';
 import { ask } from '../parts/dialog.js';
 import { links } from '../parts/links.js';
 import { heaviest } from '../parts/load.js';
 import { report } from '../parts/report.js';
+import { isRoot } from '../rights.js';
+import { change } from '../session.js';
 
-export function overview(state) {
-  const { status } = state;
+export function overview() {
+  const { status, isPublic, refused } = clusterStatus().data ?? {};
   if (!status) {
     return html`<p class="empty">Asking the members…</p>`;
   }
-  if (state.isPublic) {
-    return html`${report(state)}${state.refused ? html`<p class="empty">No details: ${state.refused.message}</p>` : ''}`;
+  if (isPublic) {
+    return html`${report()}${refused ? html`<p class="empty">No details: ${refused.message}</p>` : ''}`;
   }
   const details = status.members.flatMap((member) => member.details ?? []);
+  const partial = details.length < status.members.length ? ', on the members that answer' : '';
   return html`
     <h1 class="hidden">Overview</h1>
-    ${report(state)}
+    ${report()}
     <section class="panel wide">
       <table class="members">
         <thead>
@@ -34,21 +36,24 @@ export function overview(state) {
       ${heaviest('Heaviest prefixes', status.load?.prefixes)}
     </div>
     <div class="panels">
-      ${activity('Writes', 'Put, delete and transaction', details.map(({ writes }) => writes ?? {}))}
-      ${activity('Reads', 'Range', details.map(({ reads }) => reads ?? {}))}
+      ${activity('Writes', `Put, delete and transaction${partial}`, details.map(({ writes }) => writes ?? {}))}
+      ${activity('Reads', `Range${partial}`, details.map(({ reads }) => reads ?? {}))}
       ${store(status, details)}
       ${elections(status)}
     </div>`;
 }
 
-const disarmButton = (alarm) => html`<button class="quiet" @click=${() => disarm(alarm)}>Disarm ${alarm.alarm} of ${nameOf(alarm.memberID)}</button>`;
+function alarmOf(alarm) {
+  const name = `${alarm.alarm} of ${nameOf(alarm.memberID)}`;
+  return isRoot() ? html`<button class="quiet" @click=${() => disarm(alarm)}>Disarm ${name}</button>` : html`<div>${name}</div>`;
+}
 
 function disarm({ memberID = '0', alarm }) {
   ask({
     title: `Disarm the ${alarm} alarm?`,
     text: 'The members then accept all requests again. If the cause still exists, the alarm returns.',
     action: 'Disarm',
-    run: async () => void (await call('maintenance/alarm', { action: 'DEACTIVATE', memberID, alarm })),
+    run: async () => void (await change('maintenance/alarm', { action: 'DEACTIVATE', memberID, alarm })),
   });
 }
 
@@ -109,14 +114,16 @@ function activity(title, calls, all) {
 function store(status, details) {
   const compacted = number(self()?.details?.compact_revision);
   const archived = number(leader()?.details?.backup?.archived_unix_ms);
+  const noBackup = leader()?.details?.backup ? '–' : 'unknown';
+  const atLeast = details.length < status.members.length ? 'at least ' : '';
   const facts = [
     ['Revision', count(status.header.revision)],
-    ['History since', compacted > 0 ? `revision ${count(compacted)}` : 'the first write'],
+    ['History since', compacted > 0 ? `revision ${count(compacted)}` : self()?.details ? 'the first write' : 'unknown'],
     ['Leases', leader()?.details ? count(leader().details.leases) : 'unknown'],
-    ['Open watches', count(details.reduce((total, { watches }) => total + number(watches), 0))],
-    ['Backup until', archived > 0 ? moment(archived) : '–'],
-    ['Backup proven', archived > 0 ? `${duration(number(leader().details.backup.proof_age_ms) / 1000)} ago` : '–'],
-    ['Alarms', status.alarms?.map(disarmButton) ?? 'none'],
+    ['Open watches', atLeast + count(details.reduce((total, { watches }) => total + number(watches), 0))],
+    ['Backup until', archived > 0 ? moment(archived) : noBackup],
+    ['Backup proven', archived > 0 ? `${duration(number(leader().details.backup.proof_age_ms) / 1000)} ago` : noBackup],
+    ['Alarms', status.alarms?.map(alarmOf) ?? 'none'],
     ['Tolerated failures', status.health?.tolerated_failures ?? '–'],
   ];
   return html`<section class="panel">

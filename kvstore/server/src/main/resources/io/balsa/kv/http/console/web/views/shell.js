@@ -1,10 +1,16 @@
 // The frame around every view: where the user is, how the cluster is doing, and whether this page is up to date.
 import { html } from '../lit/lit-html.js';
-import { isStale, members, poll, self, titleOf } from '../cluster.js';
+import { Unreachable } from '../api.js';
+import { clusterStatus, isStale, members, self, titleOf } from '../cluster.js';
 import { clock } from '../format.js';
+import { nameLabel } from '../notation.js';
+import { notice } from '../parts/message.js';
 import { verdict } from '../parts/report.js';
+import { reloadAll } from '../resource.js';
+import { rights } from '../rights.js';
 import { link } from '../route.js';
-import { logOut, userName } from '../session.js';
+import { announce, announcement, logOut, userName } from '../session.js';
+import { watchLink } from './watch.js';
 
 const VIEWS = [
   ['overview', 'Overview'],
@@ -14,50 +20,47 @@ const VIEWS = [
   ['access', 'Access'],
 ];
 
-export function shell(state, content) {
-  const current = state.route.view === 'key' ? 'keys' : state.route.view;
+export function shell(route, content) {
+  const current = route.view === 'key' ? 'keys' : route.view;
+  const dismiss = html`<button class="quiet" @click=${() => announce('')}>Dismiss</button>`;
   return html`
     <header>
       <a class="brand" href="#/overview"><img src="icon.svg" alt=""> Balsa</a>
       <nav aria-label="Views">
         ${VIEWS.map(
           ([view, title]) =>
-            html`<a href=${link(view)} aria-current=${view === current ? 'page' : 'false'}>${title}</a>`,
+            html`<a href=${view === 'watch' ? watchLink() : link(view)} aria-current=${view === current ? 'page' : 'false'}>${title}</a>`,
         )}
       </nav>
-      ${member(state)}
+      ${member()}
     </header>
-    ${state.outage ? outage(state) : ''}
-    <main class=${isStale() ? 'outdated' : ''}>${content}</main>`;
-}
-
-/** Starts anew, so that the page contains nothing that this user has read. */
-function leave() {
-  logOut();
-  location.reload();
+    ${clusterStatus().failure ? outage(clusterStatus()) : ''}
+    <main class=${isStale() ? 'outdated' : ''}>${announcement ? notice('warn', announcement, '', dismiss) : ''}${content}</main>`;
 }
 
 /** The member behind this page, and the health of the cluster as seen from every view. */
-function member(state) {
-  const { level, label, title } = verdict(state);
+function member() {
+  const { level, label, title } = verdict();
+  const user = rights().data?.isEnabled === false ? null : userName();
   const name = self() ? titleOf(self().member) : location.host;
   return html`<div class="who">
     <a class="dot ${level}" href="#/overview" title=${title}><span class="hidden">${label}</span></a>
     <span title="The member that serves this page">${name}</span>
-    ${userName() ? html`<span class="user">${userName()}</span><button class="quiet" @click=${leave}>Log out</button>` : ''}
+    ${user === null ? '' : html`<span class="user">${nameLabel(user)}</span><button class="quiet" @click=${logOut}>Log out</button>`}
   </div>`;
 }
 
 /** Other members have their own logins, because a browser must not send a token to another address. */
-function outage({ outage: { error }, status, receivedAt }) {
+function outage({ failure, data, readAt }) {
+  const error = failure instanceof Unreachable ? '' : failure.message;
   const others = members().filter((one) => one !== self() && !one.error);
   const urls = others.flatMap(({ member: other }) =>
     (other.clientURLs ?? []).filter((url) => /^https?:\/\//.test(url)).slice(0, 1).map((url) => [titleOf(other), url]),
   );
   return html`<div class="outage" role="alert">
     <strong>${self() ? titleOf(self().member) : location.host} ${error ? 'refuses requests' : 'doesn’t answer'}.</strong>
-    <span>${error ? `${error}. ` : ''}This page ${status ? `shows the state of ${clock(receivedAt)} and ` : ''}keeps trying.</span>
+    <span>${error ? `${error}. ` : ''}This page ${data ? `shows the state of ${clock(readAt)} and ` : ''}keeps trying.</span>
     ${urls.map(([name, url]) => html`<a href="${url.replace(/\/$/, '')}/console/${location.hash}">Continue on ${name}</a>`)}
-    <button class="quiet" @click=${poll}>Try now</button>
+    <button class="quiet" @click=${reloadAll}>Try now</button>
   </div>`;
 }

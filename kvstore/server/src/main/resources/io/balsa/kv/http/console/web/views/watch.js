@@ -1,99 +1,87 @@
-// The changes below a prefix as they happen. After an interruption, the watch continues where it stopped.
+// The changes below a prefix as they happen. After an interruption, the watch continues where it stopped, or shows the gap.
 import { html } from '../lit/lit-html.js';
-import { ApiError, Unreachable, stream } from '../api.js';
-import { fromBase64, fromLabel, prefixRange, toLabel, toText } from '../bytes.js';
-import { clock, count, number, size } from '../format.js';
-import { notice, refusal } from '../parts/message.js';
+import { fromBase64, prefixRange, toText } from '../bytes.js';
+import { isStale } from '../cluster.js';
+import { explain } from '../explain.js';
+import { count, moment, number, size } from '../format.js';
+import { fromLabel, toEscaped, toLabel } from '../notation.js';
+import { update } from '../page.js';
+import { behindNotice, notice, refusal } from '../parts/message.js';
+import { whileSameUser, whileShown } from '../resource.js';
 import { link } from '../route.js';
-import { update } from '../store.js';
+import { watchAnswers } from '../session.js';
 
-const EVENTS_MAX = 500;
-const PREVIEW_CHARS = 200;
+const ROWS_MAX = 500;
+const PREVIEW_BYTES = 200;
 const RETRY_MS = 1000;
 
-// `revision` is the first one that may have further events, and `shown` counts its events so far.
-const feed = { prefix: '', events: [], total: 0, revision: 0, shown: 0, isWanted: false, isOpen: false, message: '', failure: null };
-let running = null;
+let feeds = 0;
 
-/** Shows the watch. A prefix in the address starts a watch, or continues the one that was left. */
-export function openWatch(prefix) {
-  if (prefix !== feed.prefix) {
-    start(prefix);
-  } else if (feed.isWanted && !running) {
-    run();
-  }
-}
+/**
+ * `rows` has the latest events and gaps, newest first. `revision` is the first one that may have further events, and `shown` counts
+ * its events so far.
+ */
+const newFeed = (prefix, isWanted) => ({ id: ++feeds, prefix, isWanted, rows: [], total: 0, gaps: 0, revision: 0, shown: 0, denial: null });
 
-/** Closes the connection while another view is open. */
-export function leaveWatch() {
-  running?.abort();
-  running = null;
-  feed.isOpen = false;
-}
+const place = () => whileSameUser('watch', () => ({ feed: newFeed('', false) }));
 
-function start(prefix) {
-  leaveWatch();
-  Object.assign(feed, { prefix, events: [], total: 0, revision: 0, shown: 0, isWanted: true, message: '', failure: null });
-  run();
-}
+/** The address at which the user's watch continues. */
+export const watchLink = () => link('watch', place().feed.prefix);
 
-function stop() {
-  leaveWatch();
-  feed.isWanted = false;
-  update();
-}
-
-async function run() {
-  const own = new AbortController();
-  running = own;
-  while (!own.signal.aborted) {
+/** Receives a feed's events until the signal ends it. Only the lack of a permission makes it give up. */
+function connect(feed, signal) {
+  const connection = { isOpen: false, failure: null };
+  const run = async () => {
     try {
-      await receive(own.signal);
+      await receive(feed, connection, signal);
     } catch (failure) {
-      if (own.signal.aborted) {
-        return;
+      if (failure.isDenied && !signal.aborted) {
+        Object.assign(feed, newFeed(feed.prefix, false), { denial: failure });
       }
-      if (!(failure instanceof Unreachable)) {
-        running = null;
-        Object.assign(feed, { failure, isWanted: false });
-        update();
-        return;
-      }
-      feed.isOpen = false;
-      feed.message = 'The connection is interrupted. The watch will continue without a gap.';
-      update();
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+      Object.assign(connection, { isOpen: false, failure });
     }
-  }
+    update();
+    setTimeout(() => signal.aborted || run(), connection.failure ? RETRY_MS : 0);
+  };
+  run();
+  return connection;
 }
 
-async function receive(signal) {
-  const create_request = { ...prefixRange(feed.prefix), start_revision: feed.revision, fragment: true };
+/** Returns after a gap. */
+async function receive(feed, connection, signal) {
+  const request = { ...prefixRange(feed.prefix), start_revision: feed.revision, fragment: true, progress_notify: true };
   let repeated = feed.shown; // A watch can't start inside a revision.
-  for await (const result of stream('watch', { create_request }, signal)) {
-    if (result.canceled) {
-      if (number(result.compact_revision) > 0) {
-        Object.assign(feed, { revision: 0, shown: 0 });
-        feed.message = 'Some changes are missing: they were compacted before this page could read them.';
-        return;
-      }
-      throw new ApiError({ message: result.cancel_reason || 'the member has cancelled the watch' });
+  let openedAt = 0;
+  for await (const answer of watchAnswers(request, signal)) {
+    const current = number(answer.header?.revision);
+    if (answer.canceled) {
+      const next = Math.max(number(answer.compact_revision), feed.revision + 1);
+      return skip(feed, next, `Revisions ${count(feed.revision)} to ${count(next - 1)} were compacted before this page could read them.`);
     }
-    if (result.created) {
-      feed.revision ||= number(result.header.revision) + 1;
-      feed.isOpen = true;
-      feed.message = '';
+    if (answer.created && feed.revision > current + 1) {
+      return skip(feed, current + 1, `The member has gone back from revision ${count(feed.revision - 1)} to ${count(current)}.`);
     }
-    const events = result.events ?? [];
-    const fresh = events.slice(repeated);
-    repeated -= events.length - fresh.length;
-    advance(fresh, !result.created && !result.fragment);
-    add(fresh);
+    if (answer.created) {
+      openedAt = current;
+      feed.revision ||= current + 1;
+      Object.assign(connection, { isOpen: true, failure: null });
+    } else if (answer.events) {
+      const fresh = answer.events.slice(repeated);
+      repeated -= answer.events.length - fresh.length;
+      advance(feed, fresh, !answer.fragment);
+      add(feed, fresh, openedAt);
+    } else if (feed.shown === 0) {
+      feed.revision = Math.max(feed.revision, current + 1); // A notification of progress.
+    }
     update();
   }
 }
 
-function advance(events, endsRevision) {
+function skip(feed, revision, gap) {
+  Object.assign(feed, { revision, shown: 0, gaps: feed.gaps + 1, rows: [{ gap }, ...feed.rows].slice(0, ROWS_MAX) });
+}
+
+function advance(feed, events, endsRevision) {
   for (const { kv } of events) {
     const revision = number(kv.mod_revision);
     feed.shown = revision === feed.revision ? feed.shown + 1 : 1;
@@ -104,61 +92,86 @@ function advance(events, endsRevision) {
   }
 }
 
-function add(events) {
+/** Events have no times. The time of its arrival is only a bound for an event up to the revision at which the connection was opened. */
+function add(feed, events, openedAt) {
   const time = Date.now();
+  const rows = events.slice(-ROWS_MAX).map(({ type, kv }) => ({
+    time,
+    isLate: number(kv.mod_revision) <= openedAt,
+    isDelete: type === 'DELETE',
+    key: fromBase64(kv.key),
+    revision: kv.mod_revision,
+    value: type === 'DELETE' ? '' : preview(fromBase64(kv.value)),
+  }));
   feed.total += events.length;
-  for (const { type, kv } of events.slice(-EVENTS_MAX)) {
-    feed.events.unshift({
-      time,
-      isDelete: type === 'DELETE',
-      key: fromBase64(kv.key),
-      revision: kv.mod_revision,
-      value: preview(fromBase64(kv.value)),
-    });
-  }
-  feed.events.length = Math.min(feed.events.length, EVENTS_MAX);
+  feed.rows = [...rows.reverse(), ...feed.rows].slice(0, ROWS_MAX);
 }
 
 /** The start of a text; the size of any other value, and of a very long one. */
 function preview(value) {
-  const text = value.length > 64 * PREVIEW_CHARS ? null : toText(value);
-  if (text === null) {
-    return size(value.length);
+  if (value === '' || value.length > 64 * PREVIEW_BYTES || toText(value) === null) {
+    return html`<i>(${value === '' ? 'empty' : size(value.length)})</i>`;
   }
-  return text.length > PREVIEW_CHARS ? `${text.slice(0, PREVIEW_CHARS)}…` : text;
+  const rest = value.slice(PREVIEW_BYTES).replace(/^[\x80-\xbf]+/, ''); // Don't cut a character.
+  return toEscaped(value.slice(0, value.length - rest.length)) + (rest === '' ? '' : '…');
 }
 
 function submit(event) {
   event.preventDefault();
   const prefix = fromLabel(new FormData(event.target).get('prefix'));
-  start(prefix);
+  place().feed = newFeed(prefix, true);
   history.replaceState(null, '', link('watch', prefix));
+  update();
 }
 
-export function watch() {
+/** A prefix in the address starts a watch, or continues the one that was left. */
+export function watch({ key: prefix }) {
+  if (place().feed.prefix !== prefix) {
+    place().feed = newFeed(prefix, true);
+  }
+  const { feed } = place();
+  const stop = () => {
+    feed.isWanted = false;
+    update();
+  };
+  // A connection may die without a sign while the computer sleeps or the network is down, so it is replaced after each such time.
+  const connection = feed.isWanted ? whileShown(`watch ${feed.id} ${isStale()}`, (signal) => connect(feed, signal)) : null;
   return html`<section class="panel wide">
     <h1 class="hidden">Watch</h1>
     <form class="tools" @submit=${submit}>
       <label for="prefix">Keys that start with</label>
-      <input id="prefix" name="prefix" .value=${toLabel(feed.prefix)} placeholder="all keys" autocomplete="off"
+      <input id="prefix" name="prefix" .value=${toLabel(prefix)} placeholder="all keys" autocomplete="off"
         autocapitalize="none" spellcheck="false">
       ${feed.isWanted ? html`<button type="button" @click=${stop}>Stop</button>` : html`<button class="main">Watch</button>`}
     </form>
-    ${refusal(feed.failure)} ${feed.message ? notice('warn', feed.message) : ''}
-    ${feed.events.length === 0
-      ? html`<p class="empty">${feed.isOpen ? 'Waiting for changes…' : feed.isWanted ? 'Connecting…' : 'Shows every change as it happens.'}</p>`
+    ${refusal(feed.denial)} ${connection?.isOpen ? behindNotice() : ''}
+    ${connection?.failure ? notice('warn', 'The watch is interrupted.', `${explain(connection.failure).reason} It will continue where it stopped.`) : ''}
+    ${feed.gaps > 0 ? notice('warn', 'Some changes may be missing.', 'The list marks each gap.') : ''}
+    <p class="empty">${progress(feed, connection)}</p>
+    ${feed.rows.length === 0
+      ? ''
       : html`<table class="events">
           <thead><tr><th>Time</th><th>Revision</th><th>Change</th><th>Key</th><th>Value</th></tr></thead>
-          <tbody aria-live="off">${feed.events.map(row)}</tbody>
-        </table>
-        ${feed.total > EVENTS_MAX ? html`<p class="empty">The latest ${EVENTS_MAX} of ${count(feed.total)} changes.</p>` : ''}`}
+          <tbody aria-live="off">${feed.rows.map(row)}</tbody>
+        </table>`}
+    ${feed.total > ROWS_MAX ? html`<p class="empty">The latest ${ROWS_MAX} of ${count(feed.total)} changes.</p>` : ''}
   </section>`;
 }
 
-const row = ({ time, revision, isDelete, key, value }) => html`<tr>
-  <td data-label="Time">${clock(time)}</td>
-  <td data-label="Revision">${count(revision)}</td>
-  <td data-label="Change"><span class="badge ${isDelete ? 'bad' : ''}">${isDelete ? 'delete' : 'put'}</span></td>
-  <td data-label="Key" class="code"><a href=${link('key', key)}>${toLabel(key)}</a></td>
-  <td data-label="Value" class="code preview">${value}</td>
-</tr>`;
+function progress(feed, connection) {
+  if (connection) {
+    return connection.isOpen ? 'Waiting for changes…' : 'Connecting…';
+  }
+  return feed.revision > 0 ? 'Stopped. Later changes aren’t shown.' : 'Shows every change as it happens.';
+}
+
+const row = ({ gap, time, isLate, revision, isDelete, key, value }) =>
+  gap
+    ? html`<tr><td colspan="5" class="late">${gap}</td></tr>`
+    : html`<tr>
+        <td data-label="Time">${isLate ? 'before ' : ''}${moment(time)}</td>
+        <td data-label="Revision">${count(revision)}</td>
+        <td data-label="Change"><span class="badge ${isDelete ? 'bad' : ''}">${isDelete ? 'delete' : 'put'}</span></td>
+        <td data-label="Key" class="code"><a href=${link('key', key)}>${toLabel(key)}</a></td>
+        <td data-label="Value" class="code preview">${value}</td>
+      </tr>`;
