@@ -155,9 +155,9 @@ ctl 1 --endpoints=https://10.0.0.2:2379 --cacert=home/ca.crt get /jobs/1 | grep 
 
 step "restore"
 await is_archived
-together on 'systemctl stop balsa'
-together runbook restore
-together on 'systemctl start balsa'
+join=$(on 1 'systemctl stop balsa; balsactl restore' | grep 'balsactl restore --join')
+for n in 2 3; do on $n "$join"; done
+on 1 'systemctl start balsa'
 expect
 (($(header 1 Revision) > 1000000000))
 

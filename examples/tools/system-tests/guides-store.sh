@@ -226,8 +226,8 @@ check_recovery() {
   has 1 /jobs/1 queued
 
   moment=$(date -u +%FT%T.%3NZ)
-  follow_and_promote
   restore_to "$moment"
+  follow_and_promote
   lose_majority
 }
 
@@ -252,53 +252,54 @@ follow_and_promote() {
   stop 4
 }
 
-# Whether the restored cluster, with its raised revision, owns the archive.
-is_owner() { balsactl backup status --from="$archive" --key-file=backup.key | grep -E ' owner .* 1[0-9]{9} '; }
+# Whether a restored cluster, with its raised revision, owns the archive.
+is_owner() { balsactl backup status --from="$archive" --key-file=backup.key | grep -E ' owner .* [0-9]{13} '; }
+
+# restore_on N NAME [SED-SCRIPT]: runs an example of the restore page with the variables that the Debian package sets, but without systemctl.
+restore_on() {
+  ETCD_DATA_DIR=$work/n$1/balsa ETCD_BALSA_BACKUP_URL=$archive ETCD_BALSA_BACKUP_KEY_FILE=backup.key \
+    host=$1 run restore "$2" "/^systemctl/d; ${3-}"
+}
 
 restore_to() {
   step "restore to a time"
-  local options
-  run restore status "$no_s3"
-  run restore dry-run "s/2026-03-01T14:30:00Z/$1/"
+  local token
+  ctl 1 put /jobs/1 mistake
+  await is_archived
+  stop 1
+  run restore dry-run "$no_s3; s/2026-03-01T14:30:00Z/$1/"
+  restore_on 1 restore "s/2026-03-01T14:30:00Z/$1/"
   prints '^Replayed the archive through'
-  options=$(prints '^For the same state on each member, use' | grep -oE -- '--[a-z-]+=[[:alnum:]-]+' | xargs)
-  for n in 1 2 3; do
-    host=$n run restore move-aside
-    host=$n run restore restore "$(as_member $n); s/--timeline=ID --index=N --bump-revision=N/$options/"
-    prints 'of the new cluster'
-  done
-  for n in 1 2 3; do start balsa $n --initial-cluster=$trio $existing "${backup[@]}"; done
+  token=$(prints 'restore --join' | cut -d"'" -f2)
+  for n in 2 3; do restore_on $n join "s|TOKEN|$token|"; done
+  start balsa 1 --initial-cluster=$trio "${backup[@]}"
   ready 1 2 3
-  run restore check 's|KEY|/jobs/1|'
-  prints ^queued
+  has 3 /jobs/1 queued
   await is_owner
 }
 
 lose_majority() {
   step "recover from a lost majority"
+  for n in 1 2 3; do start balsa $n --initial-cluster=$trio "${backup[@]}"; done
+  ready 1 2 3
   balsactl move-leader n1 --endpoints=10.0.0.1:2379 # A follower could be behind the archive.
   ctl 1 put /jobs/1 done
   stop 2 3 1
   rm -r n{2,3}/balsa
   cp -r n1/balsa copy
-  run lost-majority export
-  balsactl snapshot status survivor.db
-  run lost-majority restore '1s/--data-dir/--balsa-backup-key-file=backup.key &/'
+  run restore export
+  restore_on 1 survivor
   prints '^Lost: any writes after revision'
-  run lost-majority swap
-  start balsa 1 --initial-cluster=n1=http://10.0.0.1:2380 $existing "${backup[@]}"
+  start balsa 1 --initial-cluster=$trio "${backup[@]}"
   ready 1
-  for n in 2 3; do
-    host=$n run lost-majority join "s/n2/n$n/; s/10.0.0.2/10.0.0.$n/; \$s/\$/ >settings/"
-    (set -a && . ./settings && start balsa $n "${backup[@]}")
-    ready $n
-  done
-  run lost-majority check
+  for n in 2 3; do start balsa $n --initial-cluster=$trio "${backup[@]}"; done
+  ready 2 3
   has 3 /jobs/1 done
 
-  step "restore a copied directory"
-  host=5 run restore-directory restore "$(as_member 5); s|/mnt/backup/balsa|copy --balsa-backup-url=off|"
-  start balsa 5 --data-dir=n5/balsa-new $existing
+  step "restore a snapshot, and a copied directory"
+  restore_on 5 snapshot 's|backup.db|survivor.db --name=n5 --initial-advertise-peer-urls=http://10.0.0.5:2380|'
+  restore_on 5 directory 's|/mnt/backup/balsa|copy --balsa-backup-url=off|'
+  start balsa 5
   await has 5 /jobs/1 done
 }
 

@@ -17,7 +17,7 @@ rm "$root/usr/lib/balsa/README.txt" # It describes the layout of the archive.
 mv "$root/usr/lib/balsa/LICENSE" "$root/usr/share/doc/balsa/copyright"
 mv "$root/usr/lib/balsa/NOTICE" "$root/usr/lib/balsa/licenses" "$root/usr/lib/balsa/monitoring" "$root/usr/share/doc/balsa/"
 ln -s ../lib/balsa/bin/balsa "$root/usr/bin/balsa"
-ln -s ../lib/balsa/bin/balsactl "$root/usr/bin/balsactl"
+install -m 755 "$source/balsactl" "$root/usr/bin/balsactl"
 cp "$source/balsa.service" "$root/lib/systemd/system/"
 cp "$source/balsa.default" "$root/etc/default/balsa"
 cp "$source/postinst" "$source/prerm" "$source/postrm" "$root/DEBIAN/"

@@ -6,6 +6,7 @@ import io.balsa.kv.ctl.access.RoleCommand;
 import io.balsa.kv.ctl.access.UserCommand;
 import io.balsa.kv.ctl.audit.AuditCommand;
 import io.balsa.kv.ctl.backup.BackupCommand;
+import io.balsa.kv.ctl.backup.RestoreCommand;
 import io.balsa.kv.ctl.client.Program;
 import io.balsa.kv.ctl.cluster.AlarmCommand;
 import io.balsa.kv.ctl.cluster.CheckCommand;
@@ -72,6 +73,7 @@ final class CommandIndex {
           .put("quota", QuotaCommand.class)
           .put("log-level", LogLevelCommand.class)
           .put("defrag", DefragCommand.class)
+          .put("restore", RestoreCommand.class)
           .put("snapshot", SnapshotCommand.class)
           .put("backup", BackupCommand.class)
           .put("user", UserCommand.class)

@@ -18,8 +18,10 @@ import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.RemovedException;
+import io.balsa.kv.server.directory.Replacement;
 import io.balsa.kv.server.pod.PodReconciler;
 import io.balsa.raft.failpoint.Failpoints;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
 import java.security.Security;
 import java.util.List;
@@ -31,6 +33,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
 import java.util.logging.LogManager;
 import java.util.logging.Logger;
@@ -151,11 +154,10 @@ public final class BalsaMain {
       log.warn("{} is set, for tests only: this member injects faults", Failpoints.PROPERTY);
     }
     AtomicInteger exitCode = new AtomicInteger(STOPPED);
-    KvServer server = open(config, exitCode);
-    server.publish(); // A member that has reported its readiness must handle SIGTERM.
-    var _ = server.ready().thenRunAsync(SystemdNotifier::notifyReady);
     try {
-      server.stopped().join();
+      while (runUntilReplaced(config, exitCode)) {
+        log.info("'balsactl restore --join' has named a new cluster; restarting as its member");
+      }
       return STOPPED;
     } catch (CompletionException e) {
       if (e.getCause() instanceof RemovedException removed) {
@@ -176,8 +178,37 @@ public final class BalsaMain {
     }
   }
 
+  /** Runs the member until it stops. Returns true if a restore wants to replace its files; the member is then closed. */
+  private static boolean runUntilReplaced(ServerConfig config, AtomicInteger exitCode) {
+    Opened opened = open(config, exitCode);
+    KvServer server = opened.server();
+    server.publish(); // A member that has reported its readiness must handle SIGTERM.
+    var _ = server.ready().thenRunAsync(SystemdNotifier::notifyReady);
+    CompletableFuture<Boolean> isReplaced = server.stopped().thenApply(stopped -> false);
+    // A thread of its own, because the disk may hang.
+    Thread.ofPlatform()
+        .name("balsa-replacement")
+        .daemon()
+        .start(() -> {
+          while (!isReplaced.isDone()) {
+            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
+            if (Replacement.isPending(Disk.ofSystem(), config.dataDir())) {
+              isReplaced.complete(true);
+            }
+          }
+        });
+    if (!isReplaced.join()) {
+      return false;
+    }
+    server.close();
+    Runtime.getRuntime().removeShutdownHook(opened.stopHook());
+    return true;
+  }
+
+  private record Opened(KvServer server, Thread stopHook) {}
+
   /** Opens the server, and lets a signal stop it. The start can take minutes, so a signal ends it at once, like a crash. */
-  private static KvServer open(ServerConfig config, AtomicInteger exitCode) {
+  private static Opened open(ServerConfig config, AtomicInteger exitCode) {
     CompletableFuture<Runnable> close = new CompletableFuture<>();
     Runnable abort =
         () -> LoggerFactory.getLogger(BalsaMain.class).info("stopped during the start");
@@ -189,7 +220,7 @@ public final class BalsaMain {
     try {
       KvServer server = KvServer.open(config, new ProgramEnvironment());
       close.complete(server::close);
-      return server;
+      return new Opened(server, hook);
     } catch (RuntimeException | Error e) {
       Runtime.getRuntime().removeShutdownHook(hook); // It would replace the exit code.
       throw e;

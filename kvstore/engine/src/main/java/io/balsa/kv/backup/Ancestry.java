@@ -45,6 +45,11 @@ final class Ancestry {
     }
   }
 
+  /** Returns whether this is the state's own timeline, or one from which it descends. */
+  boolean includes(String timeline) {
+    return lastIndexes.containsKey(timeline);
+  }
+
   /** Returns whether the state contains all archived entries of a timeline. Blocks. */
   boolean contains(TimelineReader timeline) throws IOException {
     return timeline.end().index() <= lastIndexes.getOrDefault(timeline.id(), 0L);

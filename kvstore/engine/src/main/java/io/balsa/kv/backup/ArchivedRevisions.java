@@ -1,6 +1,5 @@
 package io.balsa.kv.backup;
 
-import io.balsa.kv.snapshot.StateSource;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.archive.ArchivedObject;
@@ -18,7 +17,7 @@ import java.util.Optional;
 /** Finds revisions in an archive by the checkpoints of its snapshots, without a replay. Stateless; the methods block. */
 public final class ArchivedRevisions {
   /** The assumed maximum number of revisions that an archived cluster has created after its newest snapshot. */
-  private static final long UNSAVED_MAX = StateSource.USUAL_BUMP / 2;
+  private static final long UNSAVED_MAX = 500_000_000;
 
   private ArchivedRevisions() {}
 
@@ -213,19 +212,25 @@ public final class ArchivedRevisions {
   }
 
   /**
-   * Returns the number that a restore adds to a revision, to take it far beyond the revisions of all logs (timelines) in the
-   * archive. Timelines of test restores count too, because a real successor can look like a test. The result is a multiple of
-   * {@link StateSource#USUAL_BUMP}, so that it rarely changes while the archive grows.
+   * Returns the highest revision that a checkpoint in the archive shows; 0 if there is none. Timelines of rehearsals count too, because a
+   * real successor can look like one.
    */
-  public static long bumpBeyond(Archive archive, long revision) throws IOException {
-    long step = StateSource.USUAL_BUMP;
-    long highest = revision;
-    for (String id : archive.ownership().timelines()) {
-
-      // If a timeline has no readable snapshot, estimate its revision: it has also begun beyond its
-      // predecessors.
-      highest = Math.max(highest, lastSaved(archive.read(id)).orElse(highest + 2 * step));
+  public static long highest(Archive archive) throws IOException {
+    long highest = 0;
+    for (String id : archive.timelineIds()) {
+      highest = Math.max(highest, lastSaved(archive.read(id)).orElse(0L));
     }
-    return ((highest - revision + UNSAVED_MAX) / step + 1) * step;
+    return highest;
+  }
+
+  /** Returns whether the oldest snapshot of some timeline is beyond the revision. */
+  static boolean hasTimelineAfter(Archive archive, long revision) throws IOException {
+    for (String id : archive.timelineIds()) {
+      TimelineReader timeline = archive.read(id);
+      if (firstOf(timeline, timeline.snapshots()).orElse(0L) > revision) {
+        return true;
+      }
+    }
+    return false;
   }
 }

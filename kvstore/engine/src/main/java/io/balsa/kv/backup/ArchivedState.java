@@ -22,11 +22,11 @@ public final class ArchivedState implements StateSource {
   private final TimelineReader timeline;
   private final Moment moment;
   private final Consumer<LogPoint> onProgress;
-  private long chosenBump;
+  private long knownRevision;
   private @Nullable Reached reached;
 
-  /** The time and the checkpoint at which the replay has ended, and the number that a restore adds to the revision by default. */
-  public record Reached(long timeMillis, Checkpoint checkpoint, long bump) {}
+  /** The time and the checkpoint at which the replay has ended, and the highest revision that the archive shows. */
+  public record Reached(long timeMillis, Checkpoint checkpoint, long highestRevision) {}
 
   public ArchivedState(
       Archive archive, TimelineReader timeline, Moment moment, Consumer<LogPoint> onProgress) {
@@ -37,12 +37,11 @@ public final class ArchivedState implements StateSource {
   }
 
   /**
-   * Sets the increase of the revision that the operator has chosen. The replay then fails if the increase is positive, but may
-   * reuse archived revisions. That happens if the options of an earlier restore were left in a script, which would also roll the
-   * restored cluster back.
+   * Makes the replay fail if a timeline begins above this revision, unless it is 0. That happens if the options of an earlier restore were
+   * left in a script, which would roll the restored cluster back.
    */
-  public void requireSafe(long bump) {
-    chosenBump = bump;
+  public void requireNoTimelineAfter(long revision) {
+    knownRevision = revision;
   }
 
   @Override
@@ -66,15 +65,17 @@ public final class ArchivedState implements StateSource {
                   + " Use --index=%d for the state before, or --revision=%d for the state after")
               .formatted(moment.revision(), replay.position().index() - 1, replay.revision()));
     }
-    long bump = ArchivedRevisions.bumpBeyond(archive, replay.revision());
-    if (chosenBump > 0 && chosenBump < bump) {
+    if (knownRevision > 0
+        && ArchivedRevisions.hasTimelineAfter(
+            archive, Math.max(knownRevision, replay.revision()))) {
       throw new IOException(
-          ("--bump-revision=%d may reuse revisions that clients have seen: set at least %d. Nothing was changed."
-                  + " If a cluster was already restored with these options, that discards its changes. To keep them, restore its"
-                  + " timeline ('balsactl backup status'), or, if it still runs, start this member of it with an empty directory and --balsa-refill-empty-directory")
-              .formatted(chosenBump, bump));
+          ("the archive has a history that is newer than --bump-revision=%d. Nothing was changed."
+                  + " If a cluster was already restored with these options, repeating them discards its changes. If it still runs, start this member of it"
+                  + " with an empty directory and --balsa-refill-empty-directory. To restore again on purpose, omit --bump-revision")
+              .formatted(knownRevision));
     }
-    reached = new Reached(replay.position().timeMillis(), Checkpoint.of(state), bump);
+    long highest = Math.max(replay.revision(), ArchivedRevisions.highest(archive));
+    reached = new Reached(replay.position().timeMillis(), Checkpoint.of(state), highest);
   }
 
   public Reached reached() {
@@ -88,8 +89,8 @@ public final class ArchivedState implements StateSource {
   }
 
   @Override
-  public long defaultBump() {
-    return reached().bump();
+  public long highestRevision() {
+    return reached().highestRevision();
   }
 
   @Override

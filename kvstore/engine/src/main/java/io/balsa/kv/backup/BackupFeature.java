@@ -17,6 +17,7 @@ import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.LimitException;
+import io.balsa.kv.state.rows.PendingHistory;
 import io.balsa.kv.state.rows.TimelineTable;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.Archiver;
@@ -47,6 +48,7 @@ public final class BackupFeature implements Feature {
 
   private final MemberContext member;
   private final BackupConfig config;
+  private final HistoryStart history;
   private final RaftRuntime.Pool consultations;
   private final FormerArchive formerArchive;
   private volatile @Nullable Archiver archiver;
@@ -56,8 +58,9 @@ public final class BackupFeature implements Feature {
 
   private long nextWarningNanos;
 
-  public BackupFeature(MemberContext member, BackupConfig config) {
+  public BackupFeature(MemberContext member, BackupConfig config, HistoryStart history) {
     this.member = member;
+    this.history = history;
     this.config = config;
     this.consultations = member.runtime().pool("kv-backup", 1);
     this.formerArchive = new FormerArchive(member.runtime(), config);
@@ -153,7 +156,7 @@ public final class BackupFeature implements Feature {
       if (row.isPresent()) {
         record(row.get());
       } else if (archiver != null) {
-        proposal = begin(KvCommand.newBuilder(), newTimeline());
+        proposal = beginFirstTimeline();
       } else if (TimelineTable.isOpen(member.state().timeline())) {
         // This cluster doesn't archive. End the timeline that it has inherited, or the indexes of
         // this log would be mistaken for indexes of that timeline.
@@ -207,6 +210,40 @@ public final class BackupFeature implements Feature {
             .build();
     if (!TimelineTable.updated(row, update).equals(row)) {
       proposal = member.router().propose(KvCommand.newBuilder().setTimelineStart(update));
+    }
+  }
+
+  /**
+   * Begins this cluster's first timeline. A cluster that has replaced the old one's members takes the archive over at once, on the terms
+   * of {@code backup claim}. If a majority of several old members has joined, the old cluster can't be running any more.
+   */
+  private CompletableFuture<?> beginFirstTimeline() {
+    Optional<PendingHistory> replacement = history.found().filter(PendingHistory::isReplacement);
+    if (replacement.isEmpty()) {
+      return begin(KvCommand.newBuilder(), newTimeline());
+    }
+    boolean hasOldMajority = replacement.get().awaitedMembers() > 1;
+    return CompletableFuture.supplyAsync(() -> mayTakeOver(hasOldMajority), consultations)
+        .thenCompose(takesOver ->
+            current().isPresent()
+                ? CompletableFuture.completedFuture(null)
+                : begin(history.commandOfRoot(), newTimeline().setTakesOver(takesOver))
+                    .thenApply(begun -> null));
+  }
+
+  private boolean mayTakeOver(boolean isForced) {
+    TimelineRow restored = member.state().timeline();
+    try {
+      Ownership now = config.archive().orElseThrow().ownership();
+      return now.owner().equals(Optional.of(restored.getId()))
+          && NewHistory.obstacle(
+                  now,
+                  restored.toBuilder().clearId().build(),
+                  isForced,
+                  member.runtime().currentTimeMillis())
+              .isEmpty();
+    } catch (IOException e) {
+      return false; // The archiver reports the error, and later takes over in the usual way.
     }
   }
 

@@ -39,12 +39,7 @@ public final class NewHistory {
             "this cluster has archived timeline %s, which --balsa-backup-url doesn't lead to. Correct that flag"
                 .formatted(row.getId()));
       }
-      return archive.isEmpty()
-          ? Optional.empty()
-          : loss(archive.get(), row, last)
-              .map(
-                  "this member is behind: %s. Use 'balsactl backup restore' to keep them"
-                      ::formatted);
+      return archive.isEmpty() ? Optional.empty() : compare(archive.get(), row, last);
     } catch (IOException e) {
       return Optional.of(
           "can't tell whether the archive has later changes than this member: "
@@ -57,39 +52,52 @@ public final class NewHistory {
   public static Optional<String> loss(Archive archive, String timeline, long index)
       throws IOException {
     Ownership ownership = archive.ownership();
-    return loss(archive, ownership, ownership.timelines(), Ancestry.of(ownership, timeline, index));
+    return changes(
+            archive, ownership, ownership.timelines(), Ancestry.of(ownership, timeline, index))
+        .map(LATER::concat);
   }
 
   /** Describes the changes that other clusters have written to the archive, and that the running cluster with this row lacks. */
   static Optional<String> loss(Archive archive, TimelineRow row) throws IOException {
     Ownership ownership = archive.ownership();
-    return loss(
-        archive, ownership, ownership.timelines(), Ancestry.of(ownership, row, Long.MAX_VALUE));
+    return changes(
+            archive, ownership, ownership.timelines(), Ancestry.of(ownership, row, Long.MAX_VALUE))
+        .map(LATER::concat);
   }
 
   /**
-   * Describes the archived changes that are missing in the log of the member that has survived the loss of a majority.
+   * Compares a survivor with the archive. Only its own timeline can show that it is behind. The later changes of its ancestors were given
+   * up by the restore or promotion that created its cluster, and the indexes of other timelines mean nothing to it.
    *
    * @param row the survivor's timeline after the entry {@code last}
    */
-  private static Optional<String> loss(Archive archive, TimelineRow row, EntryId last)
+  private static Optional<String> compare(Archive archive, TimelineRow row, EntryId last)
       throws IOException {
     Ownership ownership = archive.ownership();
-    // If the archive has a higher term, a later leader has replaced an unknown number of the
-    // survivor's last entries, so its index proves nothing.
-    boolean isOutdated =
-        row.getEndIndex() == 0
-            && ownership.timelines().contains(row.getId())
-            && archive.read(row.getId()).head().endTerm() > last.term();
-    Ancestry kept = Ancestry.of(ownership, row, isOutdated ? 0 : last.index());
-    // A cluster that waits to take over the archive has already given up the owner's later changes,
-    // in the restore or promotion that created it. The owner has written nothing since.
-    boolean isSuccessor = ownership.successor().equals(Optional.of(row.getId()));
-    return loss(
-        archive, ownership, isSuccessor ? List.of(row.getId()) : ownership.timelines(), kept);
+    if (TimelineTable.isOpen(row) && ownership.timelines().contains(row.getId())) {
+      TimelineReader own = archive.read(row.getId());
+      // If the archive has a higher term, a later leader has replaced an unknown number of the
+      // survivor's last entries, so its index proves nothing.
+      if (own.head().endTerm() > last.term() || own.end().index() > last.index()) {
+        return Optional.of(
+            "this member is behind: %s%s. Use 'balsactl restore --timeline=%s' to keep them"
+                .formatted(LATER, describe(own), own.id()));
+      }
+    }
+    if (ownership.successor().equals(Optional.of(row.getId()))) {
+      return Optional.empty(); // No other timeline was written since this one began.
+    }
+    Ancestry ancestry = Ancestry.of(ownership, row, last.index());
+    List<String> others =
+        ownership.timelines().stream().filter(id -> !ancestry.includes(id)).toList();
+    return changes(archive, ownership, others, ancestry)
+        .map(
+            ("the histories differ: the archive has changes %s, which another cluster has written. Balsa can't tell which"
+                    + " of the two your clients have used. 'balsactl backup status' shows the periods")
+                ::formatted);
   }
 
-  private static Optional<String> loss(
+  private static Optional<String> changes(
       Archive archive, Ownership ownership, List<String> timelines, Ancestry kept)
       throws IOException {
     List<String> later = new ArrayList<>();
@@ -100,7 +108,7 @@ public final class NewHistory {
         later.add(describe(archive.read(id)));
       }
     }
-    return later.isEmpty() ? Optional.empty() : Optional.of(LATER + String.join(" and ", later));
+    return later.isEmpty() ? Optional.empty() : Optional.of(String.join(" and ", later));
   }
 
   /** Returns why a cluster with this row must not take over an archive; empty if it may. */

@@ -17,7 +17,7 @@ public final class Fitness {
    * writes.
    */
   public static final String WITHOUT_MAJORITY =
-      "Run 'balsactl doctor' with the endpoints of all members. Only if none of them serves, see docs/store/lost-majority.md";
+      "Run 'balsactl doctor' with the endpoints of all members. Only if none of them serves, see docs/store/restore.md";
 
   private static final String AFTER_DISPLACEMENT =
       ". Stop the members that report this, and keep all data directories. Mount any missing volume, or follow 'An empty cluster has stopped' in docs/store/replace-member.md";

@@ -9,6 +9,7 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.auth.AuthFeature;
 import io.balsa.kv.backup.BackupFeature;
+import io.balsa.kv.backup.HistoryStart;
 import io.balsa.kv.backup.StandbyService;
 import io.balsa.kv.call.CallObserver;
 import io.balsa.kv.call.CancelledCalls;
@@ -84,6 +85,7 @@ public final class Engine {
   /** All features, in the order in which they are started. */
   private final List<Feature> features;
 
+  private final HistoryStart history;
   private final BackupFeature backup;
   private final Supplier<CompletableFuture<Void>> beforeReady;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -127,7 +129,8 @@ public final class Engine {
         new AuthFeature(context, config.auth(), config.memory(), smallest, parts.processors());
     this.leases = new LeaseFeature(context, peers, config.leases(), config.memory(), smallest);
     this.watches = new WatchFeature(context, parts.events(), config.watch(), auth.authenticator());
-    this.backup = new BackupFeature(context, config.backup());
+    this.history = new HistoryStart(context);
+    this.backup = new BackupFeature(context, config.backup(), history);
     MemberObserver observer = newObserver(parts);
     this.admin =
         new AdminFeature(
@@ -221,7 +224,8 @@ public final class Engine {
         membership
             .publish(self, priority, hasMoved)
             .thenCompose(published -> maintenance.confirmState())
-            .thenCompose(confirmed -> beforeReady.get())
+            .thenCompose(confirmed -> history.begin())
+            .thenCompose(begun -> beforeReady.get())
             .whenComplete((done, failure) -> onPublished(self, priority, hasMoved, failure));
   }
 

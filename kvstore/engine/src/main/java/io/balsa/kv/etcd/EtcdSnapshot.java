@@ -172,15 +172,6 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
             : "Balsa");
   }
 
-  /**
-   * Returns the number that a restore adds to the revision by default. It is 0 for a file that etcd has written, so that clients
-   * that migrate from etcd can continue with the revisions that they know.
-   */
-  @Override
-  public long defaultBump() throws IOException {
-    return reading(database::isWrittenByEtcd) ? 0 : USUAL_BUMP;
-  }
-
   /** Returns the CORRUPT alarms. Alarms of type NOSPACE are about the disks of the old members. */
   @Override
   public List<Alarm> alarms() throws IOException {

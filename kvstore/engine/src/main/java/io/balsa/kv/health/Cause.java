@@ -96,7 +96,7 @@ public enum Cause {
   // Symptoms of the faults above.
   QUORUM_LOST(
       "No majority of the voters is available, so writes fail",
-      "Bring back MEMBERS, or ask them: `balsactl doctor --endpoints=URL`. They may still serve, or have the latest writes. Only if you have seen that their data is lost, follow docs/store/lost-majority.md."),
+      "Bring back MEMBERS, or ask them: `balsactl doctor --endpoints=URL`. They may still serve, or have the latest writes. Only if you have seen that their data is lost, follow docs/store/restore.md."),
   NO_LEADER(
       "The cluster has no leader, so writes fail",
       "Resolve the other findings first. If there are none, the members' logs say what they wait for."),

@@ -20,7 +20,7 @@ public record BootstrapInfo(Kind kind, SortedMap<MemberId, List<String>> peerUrl
     JOINED,
     /** The member is an initial member of a cluster that was restored from a snapshot. */
     RESTORED,
-    /** {@code --force-new-cluster} is in progress; the Raft log may still contain the old membership. */
+    /** An earlier build was interrupted during {@code --force-new-cluster}; the Raft log may still contain the old membership. */
     FORCING,
     /** {@code --force-new-cluster} has completed, and the member hasn't been started without this flag since then. */
     FORCED,

@@ -49,6 +49,18 @@ public final class MemberList implements MemberDirectory {
     return membershipOf(voters, List.of());
   }
 
+  /** Returns the first membership of a cluster with one voter. The others are pending voters, which copy its data. */
+  public static Membership initial(Member voter, List<Member> pending) {
+    Membership all =
+        membershipOf(
+            Stream.concat(
+                    Stream.of(voter),
+                    pending.stream().map(member -> member.toBuilder().setIsLearner(true).build()))
+                .toList(),
+            List.of());
+    return all.withMembers(all.voters(), all.outgoingVoters(), all.learners(), all.learners());
+  }
+
   /** Returns the membership of these voters and learners. */
   public static Membership membershipOf(Collection<Member> members, List<MemberId> removed) {
     SortedSet<NodeId> voters = new TreeSet<>();
@@ -63,13 +75,6 @@ public final class MemberList implements MemberDirectory {
     return new Membership(voters, new TreeSet<>(), learners)
         .withEndpoints(endpoints)
         .withData(new Membership.Data(data, encodeRemoved(removed)));
-  }
-
-  /** Returns the data of a membership from which all members except one are removed. */
-  public Membership.Data dataWithOnly(MemberId survivor) {
-    List<MemberId> others =
-        membership.members().stream().map(MemberId::of).filter(id -> !id.equals(survivor)).toList();
-    return new Membership.Data(membership.data().members(), removedAnd(others));
   }
 
   Membership membership() {

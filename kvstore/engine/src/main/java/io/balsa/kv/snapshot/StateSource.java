@@ -10,12 +10,6 @@ import java.util.function.Supplier;
 
 /** The origin of a new cluster's state: a file, or a moment in an archive. Not thread-safe. */
 public interface StateSource {
-  /**
-   * The usual increase of the revision in a restore. Clients are assumed to have seen fewer revisions than this after the state
-   * was saved.
-   */
-  long USUAL_BUMP = 1_000_000_000;
-
   /** Receives the number of bytes processed so far and in total. */
   @FunctionalInterface
   interface Progress {
@@ -25,8 +19,10 @@ public interface StateSource {
   /** A text that differs for different states. For a file, its SHA-256 hash in hexadecimal. */
   String hash();
 
-  /** The default increase of the revision. Like {@link #hash}, it may be unknown before {@link #createState}. */
-  long defaultBump() throws IOException;
+  /** The highest revision that the source knows beyond the state's; 0 if none. May be unknown before {@link #createState}. */
+  default long highestRevision() {
+    return 0;
+  }
 
   /** The alarms that a restored cluster must keep, because they are about the data. */
   List<Alarm> alarms() throws IOException;

@@ -7,6 +7,7 @@ import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.rows.AlarmTable;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.LeaseTable;
+import io.balsa.kv.state.rows.PendingHistory;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.rows.TimelineTable;
@@ -26,7 +27,7 @@ import java.util.List;
  * converting it for a new cluster. Stateless. Only one thread at a time may work on a directory.
  *
  * <p>All methods throw {@link io.balsa.raft.model.StorageException} if the directory is unusable, damaged, or in use.
- * {@link #summary} and {@link #startNewCluster} create an empty state if the directory contains none.
+ * They create an empty state if the directory contains none.
  */
 public final class StateFiles {
   /** The maximum initial revision of a new cluster. It leaves half of the value range for later revisions. */
@@ -44,21 +45,8 @@ public final class StateFiles {
   public record Summary(
       int hash, long revision, long compacted, long keys, long rows, EntryId applied) {}
 
-  /** Returns the last applied entry of a state; zero if the directory contains no state. */
-  public static EntryId applied(Path dir, KvStateConfig config) {
-    if (!config.stores().exists(dir)) {
-      return EntryId.ZERO;
-    }
-    try (KvStateMachine state = KvStateMachine.open(dir, config)) {
-      return state.lastApplied();
-    }
-  }
-
   /** Returns the row of a state's timeline; the default instance if there is none. */
   public static TimelineRow timeline(Path dir, KvStateConfig config) {
-    if (!config.stores().exists(dir)) {
-      return TimelineRow.getDefaultInstance();
-    }
     try (KvStateMachine state = KvStateMachine.open(dir, config)) {
       return state.timeline();
     }
@@ -91,19 +79,25 @@ public final class StateFiles {
     return rows.count(span.fromKey(), span.toKey());
   }
 
+  /** How the revisions of a new cluster relate to those of the old one. */
+  public sealed interface History {
+    /** The cluster continues the old one's revisions, which is right only if that one has no later writes. */
+    record Continued() implements History {}
+
+    /** The cluster follows the old one until it is promoted. */
+    record Standby() implements History {}
+
+    /** The cluster jumps to a higher revision at its first start. */
+    record New(PendingHistory mark) implements History {}
+  }
+
   /**
    * The parameters for starting a new cluster with the state of an old cluster.
    *
    * @param applied the log position of the state in the new cluster
    * @param alarms the active alarms
-   * @param standby whether the new cluster follows another one until it is promoted
-   * @param bump the increase of the revision, not negative. It must be large enough that the new revision is higher
-   *     than any revision that clients of the old cluster have seen
-   * @param compact whether to mark all revisions before the new one as compacted, so that watches from an older
-   *     revision fail instead of missing events
    */
-  public record NewCluster(
-      EntryId applied, List<Alarm> alarms, boolean standby, long bump, boolean compact) {}
+  public record NewCluster(EntryId applied, List<Alarm> alarms, History history) {}
 
   /**
    * Converts a state into the initial state of a new cluster. Replaces the old cluster's alarms; keeps
@@ -120,16 +114,7 @@ public final class StateFiles {
       AppliedStateRow started;
       try (StoreSnapshot rows = store.snapshot()) {
         AppliedStateRow old = AppliedStateRow.decode(rows.get(Tables.STATE));
-        long revision = increase(old.revision(), newCluster.bump());
-        long compacted = newCluster.compact() ? revision : old.compacted();
-        started =
-            new AppliedStateRow(
-                old.version(),
-                newCluster.applied(),
-                revision,
-                compacted,
-                old.hash(),
-                old.writtenBytes());
+        started = old.withApplied(newCluster.applied());
         writes.put(Tables.STATE, started.encode());
 
         // Clear the deadlines, because the old cluster may have renewed a lease after this state
@@ -140,10 +125,13 @@ public final class StateFiles {
         StagedEvents.discard(rows, store);
         TimelineTable.end(rows, old.applied().index(), writes);
 
-        if (newCluster.standby()) {
-          writes.put(Tables.STANDBY, positionOf(rows, old).toByteArray());
-        } else {
-          writes.delete(Tables.STANDBY);
+        switch (newCluster.history()) {
+          case History.Continued() -> writes.delete(Tables.STANDBY);
+          case History.Standby() -> writes.put(Tables.STANDBY, positionOf(rows, old).toByteArray());
+          case History.New(PendingHistory mark) -> {
+            requireRoomAbove(Math.max(old.revision(), mark.highestRevision()));
+            writes.put(Tables.STANDBY, mark.toRow().toByteArray());
+          }
         }
         newCluster.alarms().forEach(alarm -> AlarmTable.store(writes, alarm));
       }
@@ -157,7 +145,9 @@ public final class StateFiles {
   private static StandbyPosition positionOf(OrderedReader rows, AppliedStateRow state) {
     TimelineRow timeline = TimelineTable.load(rows);
     if (!TimelineTable.isOpen(timeline)) {
-      return StandbyPosition.getDefaultInstance();
+      return AlarmTable.standby(rows)
+          .filter(own -> PendingHistory.of(own).isEmpty())
+          .orElse(StandbyPosition.getDefaultInstance());
     }
     return StandbyPosition.newBuilder()
         .setTimeline(timeline.getId())
@@ -166,11 +156,10 @@ public final class StateFiles {
         .build();
   }
 
-  private static long increase(long revision, long bump) {
-    if (bump < 0 || bump > REVISION_MAX - revision) {
-      throw new IllegalArgumentException("can't increase revision " + revision + " by " + bump);
+  private static void requireRoomAbove(long revision) {
+    if (revision > REVISION_MAX / 2) {
+      throw new IllegalArgumentException("can't begin a new cluster above revision " + revision);
     }
-    return revision + bump;
   }
 
   private static void deleteAll(OrderedReader rows, Span span, StoreWrites writes) {

@@ -276,7 +276,8 @@ final class StandbyRulesTest {
       store.write(writes);
       store.flush();
     }
-    var cluster = new StateFiles.NewCluster(EntryId.ZERO, List.of(), false, 0, false);
+    var cluster =
+        new StateFiles.NewCluster(EntryId.ZERO, List.of(), new StateFiles.History.Continued());
     assertThat(StateFiles.startNewCluster(dir, KvFixture.CONFIG, cluster).revision()).isEqualTo(1);
     try (OrderedStore store = KvFixture.CONFIG.openStore(dir);
         StoreSnapshot rows = store.snapshot()) {

@@ -22,6 +22,7 @@ import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.MembersFile;
 import io.balsa.kv.server.directory.RemovedException;
+import io.balsa.kv.server.directory.Replacement;
 import io.balsa.kv.server.directory.VersionFile;
 import io.balsa.kv.server.observe.Surroundings;
 import io.balsa.kv.server.peer.PeerPort;
@@ -91,6 +92,7 @@ public final class LocalMember {
       Function<ResourceStack, Frontend> frontends) {
     try (ResourceStack starting = new ResourceStack()) {
       RaftRuntime runtime = environment.runtime(starting);
+      Replacement.resume(environment.disk(), config.dataDir());
       MemberStart start = new MemberStart(config, environment, runtime);
       start.reuseRemovedVolume();
       SelfRepair repair = new SelfRepair(config, environment, runtime, SelfRepair.TIMEOUT);

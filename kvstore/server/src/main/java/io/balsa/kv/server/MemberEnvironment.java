@@ -9,6 +9,7 @@ import io.balsa.kv.request.Replica;
 import io.balsa.kv.server.config.ProgramFeatures;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.config.StatefulSetApi;
+import io.balsa.kv.server.directory.FileOwner;
 import io.balsa.kv.server.observe.ProcessProbe;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.TcpPeerPort;
@@ -19,8 +20,10 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -68,6 +71,11 @@ public interface MemberEnvironment {
 
   default Disk disk() {
     return Disk.ofSystem();
+  }
+
+  /** Returns the user for whom a restore writes its files; see {@link FileOwner#of}. */
+  default FileOwner owner(List<Path> paths) throws IOException {
+    return FileOwner.of(paths);
   }
 
   /** Returns the file system of a directory, which needn't exist yet. */

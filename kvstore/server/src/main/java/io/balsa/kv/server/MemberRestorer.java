@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import io.balsa.kv.etcd.EtcdSnapshot;
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
+import io.balsa.kv.members.JoinToken;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
@@ -14,40 +15,45 @@ import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.config.Tuning;
 import io.balsa.kv.server.directory.DataDirectory;
-import io.balsa.kv.server.directory.EtcdFiles;
+import io.balsa.kv.server.directory.FileOwner;
+import io.balsa.kv.server.directory.FormerMember;
 import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.server.directory.Replacement;
 import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.StateFiles;
-import io.balsa.kv.state.rows.Alarm;
+import io.balsa.kv.state.StateFiles.History;
 import io.balsa.kv.state.rows.AppliedStateRow;
+import io.balsa.kv.state.rows.PendingHistory;
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.LogStore;
-import java.io.Closeable;
+import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 
-/** Creates the data directory of a member of a new cluster from a snapshot or an archive. Immutable. */
+/**
+ * Creates a member of a new cluster from a snapshot, a data directory or an archive. All restores and {@code --force-new-cluster} run
+ * this code, and differ only in the new cluster's members. Immutable; the methods block.
+ *
+ * <p>The methods throw a {@link RestoreException} if the options are invalid or the directory can't be written, and a {@link
+ * io.balsa.kv.snapshot.SnapshotException} if a snapshot is incomplete or damaged.
+ */
 public final class MemberRestorer {
-  /*
-   * All files are written to DIR.restoring next to the data directory and fsynced; one rename then publishes them. A
-   * crash leaves either no data directory or a complete one, and the next attempt deletes the remains of DIR.restoring.
-   * An existing directory may be a mount point, which can't be replaced: the files are then written to DIR/.restoring.
-   * A rename onto a non-empty directory fails, so that even concurrent restores never overwrite data.
-   *
-   * All members are restored from the same snapshot and start with the same state. Raft treats this state as a snapshot
-   * that ends with entry 1 of term 1. Therefore no member counts as having a blank disk, and the first election needs
-   * only a majority of the members.
+  /**
+   * Raft treats the restored state as a snapshot that ends with this entry. Therefore no restored member counts as having a blank disk,
+   * and the first election needs only a majority of the voters.
    */
   private static final EntryId SNAPSHOT_ENTRY = new EntryId(1, 1);
 
@@ -62,12 +68,11 @@ public final class MemberRestorer {
   }
 
   /**
-   * The member's flags, as for {@code balsa}, and the options that change the store's revision.
+   * The member's flags, as for {@code balsa}, and the options about the store's revision.
    *
    * @param standby whether the cluster follows another one until it is promoted
-   * @param bumpRevision the number to add to the revision; by default {@link StateSource#defaultBump}
-   * @param markCompacted whether to mark all revisions before the new revision as compacted; by default only if the
-   *     revision is increased
+   * @param bumpRevision 0 to continue the source's revisions; otherwise a revision above which the new history must begin
+   * @param markCompacted etcd's option, which must agree with the former: a new history always compacts the old one
    * @param skipsHashCheck whether to restore the snapshot even if its hash doesn't match
    */
   public record Options(
@@ -83,53 +88,73 @@ public final class MemberRestorer {
       boolean skipsHashCheck,
       StateSource.Progress progress) {
 
-    /** Returns the number to add to the restored revision: the option's value, or else 0 for a standby and the default for others. */
-    public long bump(long defaultBump) {
-      return bumpRevision.orElse(standby ? 0 : defaultBump);
+    private boolean beginsHistory() {
+      return bumpRevision.map(bump -> bump > 0).orElse(!standby);
     }
-  }
 
-  /** The effective restore options that change the state, after the source's defaults have been filled in. */
-  private record Revisions(boolean standby, long bump, boolean markCompacted) {
-
-    static Revisions of(Options options, long defaultBump) {
-      boolean standby = options.standby();
-      long bump = options.bump(defaultBump);
-      boolean markCompacted = options.markCompacted().orElse(bump > 0);
-      if (standby && bump > 0) {
+    private void checkRevisions() {
+      if (bumpRevision.orElse(0L) < 0) {
+        throw new RestoreException("--bump-revision must not be negative");
+      } else if (standby && beginsHistory()) {
         throw new RestoreException(
             "--standby requires --bump-revision=0, because a standby cluster has the revisions of"
                 + " the cluster that it follows");
-      }
-      if (markCompacted && bump == 0) {
+      } else if (markCompacted.orElse(beginsHistory()) != beginsHistory()) {
         throw new RestoreException(
-            "--mark-compacted requires --bump-revision to be greater than 0");
+            beginsHistory()
+                ? "--mark-compacted=false requires --bump-revision=0, or watchers would miss changes"
+                : "--mark-compacted requires --bump-revision to be greater than 0");
       }
-      return new Revisions(standby, bump, markCompacted);
+    }
+
+    private History history(StateSource source, int awaitedMembers, boolean isReplacement) {
+      long highest = Math.max(source.highestRevision(), bumpRevision.orElse(0L));
+      return beginsHistory()
+          ? new History.New(new PendingHistory(highest, awaitedMembers, isReplacement))
+          : standby ? new History.Standby() : new History.Continued();
     }
   }
 
-  /** The restored member. */
+  /**
+   * The restored member.
+   *
+   * @param savedRevision the revision of the source
+   * @param formerData where the directory's former content is
+   * @param token for the other members, unless each is restored from the source
+   */
   public record Result(
       Path dataDir,
-      long clusterId,
-      MemberId member,
-      int members,
+      MemberIdentity member,
       long savedRevision,
-      long revision,
-      boolean hasAlarm) {}
+      History history,
+      boolean hasAlarm,
+      Optional<Path> formerData,
+      Optional<JoinToken> token) {}
 
-  /**
-   * Creates the data directory. Leaves no files behind if it throws.
-   *
-   * @throws io.balsa.kv.snapshot.SnapshotException if the snapshot is incomplete or damaged
-   * @throws RestoreException if the options are invalid or the directory can't be created
-   */
+  /** What {@link #join} has done. */
+  public sealed interface Joined {
+    /** The directory already belongs to the token's cluster. */
+    record Before() implements Joined {}
+
+    /** @param isRunning whether the old member still runs, and has to replace its files itself */
+    record Now(Optional<Path> formerData, boolean isRunning) implements Joined {}
+  }
+
+  /** The new cluster, as one member sees it. */
+  private record Founding(
+      MemberIdentity self, Membership members, History history, Optional<JoinToken> token) {}
+
+  /** Chooses the new cluster when the source has been read into a state directory. */
+  private interface Founder {
+    Founding found(Path state, RaftRuntime runtime) throws IOException;
+  }
+
+  /** Like {@link #run(Path, Options)}, on this machine. */
   public static Result restore(Path snapshot, Options options) throws IOException {
     return new MemberRestorer(MemberEnvironment.SYSTEM, Tuning.NONE).run(snapshot, options);
   }
 
-  /** Like {@link #restore}, but creates the directory in the environment. The snapshot is a file of this machine. */
+  /** Like {@link #run(StateSource, Options)}, for a snapshot that is a file of this machine. */
   public Result run(Path snapshot, Options options) throws IOException {
     check(options);
     try (EtcdSnapshot saved = EtcdSnapshot.open(snapshot, options.skipsHashCheck())) {
@@ -137,42 +162,146 @@ public final class MemberRestorer {
     }
   }
 
-  /** Like {@link #run(Path, Options)}, for any source. */
-  public Result run(StateSource saved, Options options) throws IOException {
-
+  /** Restores as etcd does: into an empty directory, and once for each member, all from the same state. */
+  public Result run(StateSource source, Options options) throws IOException {
+    check(options);
     ServerConfig config = config(options);
-    Path target = check(options);
+    InitialCluster cluster = config.initialCluster();
+    return create(
+        config,
+        source,
+        options.progress(),
+        (_, _) ->
+            new Founding(
+                new MemberIdentity(
+                    clusterId(cluster, source, options),
+                    cluster.memberId(config.name()),
+                    config.name(),
+                    BootstrapInfo.restored(cluster)),
+                MemberList.initial(startedMembers(cluster)),
+                options.history(source, 0, false),
+                Optional.empty()));
+  }
 
-    boolean containsLog =
-        options
-            .walDir()
-            .filter(dir -> dir.toAbsolutePath().normalize().startsWith(target))
-            .isPresent();
-    Path staging =
-        disk.exists(target) || containsLog
-            ? target.resolve(DataDirectory.RESTORING)
-            : target.resolveSibling(target.getFileName() + DataDirectory.RESTORING);
-    deleteStaleStaging(staging);
-    try {
-      return create(staging, target, config, saved, options);
-    } catch (StartupException | StorageException | IllegalArgumentException e) {
-      throw new RestoreException(String.valueOf(e.getMessage()), e);
+  /** Fails if the options are invalid, or {@link #run} would find the directory or the place of its log in use. Writes nothing. */
+  public void check(Options options) throws IOException {
+    ServerConfig config = config(options);
+    Path target = config.dataDir().toAbsolutePath().normalize();
+    boolean isInterrupted =
+        Replacement.isPending(disk, target) && !DataDirectory.hasIdentity(disk, target);
+    if (!isInterrupted && !Replacement.isVacant(disk, target)) {
+      throw new RestoreException(
+          ("the data directory %s isn't empty. Nothing was written. Choose a different directory with --data-dir,"
+                  + " or use 'balsactl restore', which sets the old data aside")
+              .formatted(target));
+    }
+    Optional<Path> log = options.walDir().map(dir -> dir.resolve("log"));
+    if (!isInterrupted
+        && log.isPresent()
+        && disk.exists(log.get())
+        && !DirectoryRepair.listData(disk, log.get()).isEmpty()) {
+      throw new RestoreException(
+          log.get()
+              + " isn't empty. Nothing was written. Move it away if it is the log of a former member, or correct --wal-dir");
     }
   }
 
   /**
-   * Returns the data directory that a restore would create. Writes nothing.
+   * Restores the first member of a cluster in place of a stopped member, or into an empty directory. The other members {@link #join}.
    *
-   * @throws RestoreException if the options are invalid or the directory isn't empty
+   * <p>The cluster serves only when a majority of its members has started. The old cluster has then lost its own majority, and restores
+   * on several machines don't yield several clusters that serve.
+   *
+   * @param servesAlone for the survivor of a lost majority, which shouldn't wait for new machines
    */
-  public Path check(Options options) throws IOException {
-    Path target = config(options).dataDir().toAbsolutePath().normalize();
-    var _ = Revisions.of(options, StateSource.USUAL_BUMP);
-    rejectExisting(target);
-    return target;
+  public Result replace(StateSource source, Options options, boolean servesAlone)
+      throws IOException {
+    ServerConfig config = config(options);
+    Replacement.resume(disk, config.dataDir());
+    DataDirectory.requireStopped(disk, config.dataDir());
+    Optional<FormerMember> former = FormerMember.find(disk, config.dataDir());
+    return create(
+        config,
+        source,
+        options.progress(),
+        (state, runtime) -> {
+          JoinToken token =
+              new JoinToken(runtime.secureRandom().nextLong(), config.initialCluster().peerUrls());
+          Member self = token.member(config.name());
+          List<Member> others = token.members().stream().filter(it -> !it.equals(self)).toList();
+          long sourceCluster = StateFiles.timeline(state, config.state()).getClusterId();
+          boolean isReplacement =
+              former
+                  .filter(old -> old.identity().clusterId() == sourceCluster)
+                  .filter(
+                      old -> urlsOf(old.members().members()).containsAll(urlsOf(token.members())))
+                  .isPresent();
+          return new Founding(
+              identity(token, config.name(), BootstrapInfo.Kind.RESTORED),
+              MemberList.initial(self.toBuilder().setName(config.name()).build(), others),
+              options.history(source, servesAlone ? 1 : (others.size() + 1) / 2 + 1, isReplacement),
+              others.isEmpty() ? Optional.empty() : Optional.of(token));
+        });
+  }
+
+  private static Set<String> urlsOf(List<Member> members) {
+    return members.stream()
+        .flatMap(member -> member.getPeerURLsList().stream())
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * Makes a directory that of a further member of a restored cluster. It copies the data from the first member at its next start.
+   *
+   * @param name the member's name in the token
+   */
+  public Joined join(JoinToken token, String name, Path dataDir, Optional<Path> walDir)
+      throws IOException {
+    try (Replacement replacement = open(dataDir, walDir)) {
+      var _ = replacement.tryFinish(); // An interrupted one may have moved some files already.
+      if (FormerMember.find(disk, dataDir)
+          .filter(old -> old.identity().clusterId() == token.clusterId())
+          .isPresent()) {
+        return new Joined.Before();
+      }
+      MemberIdentity self = identity(token, name, BootstrapInfo.Kind.JOINED);
+      DataDirectory.open(disk, replacement.stage(), self, Optional.empty()).close();
+      Optional<Path> former = replacement.decide(walDir, nowMillis());
+      return new Joined.Now(former, !replacement.tryFinish());
+    }
+  }
+
+  private static MemberIdentity identity(JoinToken token, String name, BootstrapInfo.Kind kind) {
+    BootstrapInfo origin =
+        new BootstrapInfo(kind, BootstrapInfo.joined(token.members()).peerUrls());
+    return new MemberIdentity(token.clusterId(), token.memberId(name), name, origin);
+  }
+
+  /** Restores a member's own directory as the only member of a new cluster. As in etcd, it keeps its id, and a standby remains one. */
+  Result force(ServerConfig config, StoppedMemberState source, Member self) throws IOException {
+    BootstrapInfo origin =
+        new BootstrapInfo(
+            BootstrapInfo.Kind.FORCED, BootstrapInfo.joined(List.of(self)).peerUrls());
+    return create(
+        config,
+        source,
+        (_, _) -> {},
+        (_, runtime) ->
+            new Founding(
+                new MemberIdentity(
+                    runtime.secureRandom().nextLong(),
+                    new MemberId(self.getID()),
+                    self.getName(),
+                    origin),
+                MemberList.initial(List.of(self)),
+                source.isStandby()
+                    ? new History.Standby()
+                    : new History.New(new PendingHistory(source.highestRevision(), 0, false)),
+                Optional.empty()));
   }
 
   private ServerConfig config(Options options) {
+    options.checkRevisions();
     List<String> flags = new ArrayList<>();
     flags.add("--name=" + options.name());
     flags.add("--initial-cluster-token=" + options.initialClusterToken());
@@ -189,71 +318,64 @@ public final class MemberRestorer {
     }
   }
 
-  private void rejectExisting(Path target) throws IOException {
-    if (!disk.exists(target)
-        || (disk.isDirectory(target)
-            && List.of(DataDirectory.RESTORING, "lost+found").containsAll(disk.list(target)))) {
-      return;
-    }
-    throw new RestoreException(
-        "the data directory "
-            + target
-            + " isn't empty. Nothing was written. Move the directory away, or choose a different"
-            + " directory with --data-dir");
+  private Replacement open(Path dataDir, Optional<Path> walDir) throws IOException {
+    FileOwner owner =
+        environment.owner(List.of(DataDirectory.filesIn(dataDir), dataDir, walDir.orElse(dataDir)));
+    return new Replacement(disk, dataDir, owner);
   }
 
   private Result create(
-      Path staging, Path target, ServerConfig config, StateSource saved, Options options)
+      ServerConfig config, StateSource source, StateSource.Progress progress, Founder founder)
       throws IOException {
-    InitialCluster cluster = config.initialCluster();
-    MemberId self = cluster.memberId(config.name());
-    LongFunction<MemberIdentity> identity =
-        id -> new MemberIdentity(id, self, config.name(), BootstrapInfo.restored(cluster));
-    // Use a provisional cluster id. The final one depends on the restored state, which for an
-    // archive is known only after the replay.
-    long draftId = MemberId.restoredClusterId(cluster.memberIds(), "");
-    try (DataDirectory directory =
-        DataDirectory.open(disk, staging, identity.apply(draftId), config.storage().walDir())) {
-      try (ResourceStack resources = new ResourceStack()) {
-        saved.createState(
-            environment.runtime(resources),
-            directory.state(),
-            config.state(),
-            options.progress(),
-            directory::state);
-        Revisions revisions = Revisions.of(options, saved.defaultBump());
-        long clusterId = clusterId(cluster, saved, revisions);
-        directory.changeIdentity(identity.apply(clusterId));
-        long revision = startNewCluster(directory, config, revisions, saved.alarms());
-
-        forceTree(staging);
-        if (staging.startsWith(target)) {
-          Path files = DataDirectory.filesIn(target);
-          if (!disk.exists(files.resolveSibling(""))) {
-            disk.createDirectories(files.resolveSibling(""));
-          }
-          new EtcdFiles(disk, target, config.storage().walDir()).markRestored();
-          publish(disk, DataDirectory.filesIn(staging), files);
-        } else {
-          new EtcdFiles(disk, staging, config.storage().walDir()).markRestored();
-          publish(disk, staging, target);
-        }
-        return new Result(
-            target,
-            clusterId,
-            self,
-            cluster.memberIds().size(),
-            revision - revisions.bump(),
-            revision,
-            !saved.alarms().isEmpty());
-      } catch (IOException | RuntimeException e) {
-        if (!DataDirectory.hasIdentity(disk, target)) {
-          disk.deleteAll(directory.log()); // It may be in --wal-dir.
-        }
-        throw e;
-      } finally {
-        disk.deleteAll(staging);
+    Optional<Path> walDir = config.storage().walDir();
+    try (Replacement replacement = open(config.dataDir(), walDir);
+        ResourceStack resources = new ResourceStack()) {
+      RaftRuntime runtime = environment.runtime(resources);
+      Founding founding;
+      long revision;
+      try (DataDirectory staged =
+          DataDirectory.open(disk, replacement.stage(), draftIdentity(config), Optional.empty())) {
+        source.createState(runtime, staged.state(), config.state(), progress, staged::state);
+        founding = founder.found(staged.state(), runtime);
+        revision = startNewCluster(staged, config, founding, source);
       }
+      DataDirectory.requireStopped(disk, config.dataDir());
+      Optional<Path> former = replacement.decide(walDir, runtime.currentTimeMillis());
+      finish(replacement, config.dataDir());
+      return new Result(
+          config.dataDir().toAbsolutePath().normalize(),
+          founding.self(),
+          revision,
+          founding.history(),
+          !source.alarms().isEmpty(),
+          former,
+          founding.token());
+    } catch (StartupException | StorageException | IllegalArgumentException e) {
+      throw new RestoreException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private static void finish(Replacement replacement, Path dataDir) {
+    String advice = "Nothing was deleted. The member's next start completes the restore";
+    try {
+      if (!replacement.tryFinish()) {
+        throw new RestoreException(
+            "the member in %s was started during the restore. %s".formatted(dataDir, advice));
+      }
+    } catch (IOException e) {
+      throw new RestoreException(
+          "can't move the restored files into %s: %s. %s".formatted(dataDir, e, advice), e);
+    }
+  }
+
+  /** The real identity may depend on the restored state, which for an archive is known only after the replay. */
+  private static MemberIdentity draftIdentity(ServerConfig config) {
+    return new MemberIdentity(1, new MemberId(1), config.name(), BootstrapInfo.joined(List.of()));
+  }
+
+  private long nowMillis() {
+    try (ResourceStack resources = new ResourceStack()) {
+      return environment.runtime(resources).currentTimeMillis();
     }
   }
 
@@ -261,52 +383,34 @@ public final class MemberRestorer {
    * Derives the cluster id from the members and the restored state, so that members restored from different states refuse each
    * other.
    */
-  private static long clusterId(InitialCluster cluster, StateSource saved, Revisions revisions) {
+  private static long clusterId(InitialCluster cluster, StateSource source, Options options) {
     return MemberId.restoredClusterId(
         cluster.memberIds(),
         String.join(
             "\n",
-            saved.hash(),
+            source.hash(),
             String.join(",", cluster.peerUrls().keySet()),
-            revisions.standby() ? "standby" : "",
-            Long.toString(revisions.bump()),
-            Boolean.toString(revisions.markCompacted())));
+            options.standby() ? "standby" : "",
+            options.beginsHistory() ? "new" : "0",
+            Boolean.toString(options.beginsHistory())));
   }
 
-  /** Makes a file durable, or a directory with its content. */
-  private void forceTree(Path path) throws IOException {
-    if (disk.isDirectory(path)) {
-      for (String name : disk.list(path)) {
-        forceTree(path.resolve(name));
-      }
-      disk.force(path);
-    } else {
-      try (Disk.File file = disk.open(path, Disk.Access.READ)) {
-        file.force();
-      }
-    }
-  }
-
-  /** Turns the restored state into that of a new cluster, and creates its Raft log. Returns the new revision. */
+  /** Turns the restored state into that of a new cluster, and creates its Raft log. Returns the state's revision. */
   private long startNewCluster(
-      DataDirectory directory, ServerConfig config, Revisions revisions, List<Alarm> alarms) {
+      DataDirectory staged, ServerConfig config, Founding founding, StateSource source)
+      throws IOException {
+    staged.changeIdentity(founding.self());
     AppliedStateRow state =
         StateFiles.startNewCluster(
-            directory.state(),
+            staged.state(),
             config.state(),
-            new StateFiles.NewCluster(
-                SNAPSHOT_ENTRY,
-                alarms,
-                revisions.standby(),
-                revisions.bump(),
-                revisions.markCompacted()));
-    Membership members = MemberList.initial(members(config.initialCluster()));
-    try (LogStore log = environment.log(directory.log())) {
-      OfflineLog.bootstrap(
-          log, GroupId.DEFAULT, SNAPSHOT_ENTRY, members.withVersions(Versions.of(state.version())));
+            new StateFiles.NewCluster(SNAPSHOT_ENTRY, source.alarms(), founding.history()));
+    Membership members = founding.members().withVersions(Versions.of(state.version()));
+    try (LogStore log = environment.log(staged.log())) {
+      OfflineLog.bootstrap(log, GroupId.DEFAULT, SNAPSHOT_ENTRY, members);
     }
-    directory.recordLogLocation();
-    directory.versionFile().raise(state.version());
+    staged.recordLogLocation();
+    staged.versionFile().raise(state.version());
     return state.revision();
   }
 
@@ -314,7 +418,7 @@ public final class MemberRestorer {
    * Returns the initial member list. All members have a name and therefore count as already started, so a member that
    * starts without its restored data is rejected. The members publish their client URLs when they start.
    */
-  private static List<Member> members(InitialCluster cluster) {
+  private static List<Member> startedMembers(InitialCluster cluster) {
     return cluster.peerUrls().keySet().stream()
         .map(name ->
             Member.newBuilder()
@@ -323,45 +427,5 @@ public final class MemberRestorer {
                 .addAllPeerURLs(MemberUrls.texts(cluster.peerUrlsOf(name)))
                 .build())
         .toList();
-  }
-
-  static void publish(Disk disk, Path staging, Path target) throws IOException {
-    try {
-      disk.rename(staging, target);
-    } catch (IOException e) {
-      throw renameFailed(target, e);
-    }
-    try {
-      disk.force(target.resolveSibling(""));
-    } catch (IOException e) {
-      disk.deleteAll(target); // The rename may not be durable.
-      throw renameFailed(target, e);
-    }
-  }
-
-  private static RestoreException renameFailed(Path target, IOException e) {
-    return new RestoreException(
-        "can't rename the restored directory to "
-            + target
-            + ": "
-            + e
-            + ". The restored data was deleted",
-        e);
-  }
-
-  /** Deletes the files of an interrupted restore. Fails if another restore holds the directory's lock. */
-  private void deleteStaleStaging(Path staging) throws IOException {
-    if (!disk.exists(staging)) {
-      return;
-    }
-    Path files = DataDirectory.filesIn(staging);
-    disk.createDirectories(files);
-    Closeable lock =
-        disk.lock(files.resolve("lock"))
-            .orElseThrow(
-                () -> new RestoreException("another restore is already writing to " + staging));
-    try (lock) {
-      disk.deleteAll(staging);
-    }
   }
 }

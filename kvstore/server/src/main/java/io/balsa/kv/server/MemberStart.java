@@ -113,7 +113,7 @@ final class MemberStart {
       etcd.markOutdated();
     }
     onLocked.run();
-    ForceNewCluster.apply(config, directory, environment, runtime);
+    ForceNewCluster.apply(config, directory, environment);
     releasePeerPort.run(); // The transport binds the same port again.
     if (decision instanceof Adopt adopt) {
       adopt(adopt.right(), directory);

@@ -1,14 +1,17 @@
 package io.balsa.kv.server;
 
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
+import io.balsa.kv.server.directory.FileTrees;
 import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.rows.AppliedStateRow;
+import io.balsa.kv.state.rows.PendingHistory;
 import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.file.disk.Disk;
@@ -28,7 +31,6 @@ import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,14 +56,13 @@ public final class StoppedMemberState implements StateSource {
   /** The size of the log entries that are replayed in one batch. It bounds the memory of their responses. */
   private static final long BATCH_BYTES = 64 << 10;
 
-  private static final int COPY_BYTES = 128 << 10;
-
   private final Disk disk;
   private final Path dataDir;
   private final Optional<Path> walDir;
   private final BiConsumer<TimelineRow, EntryId> endCheck;
   private final List<String> problems = new ArrayList<>();
   private Membership membership = Membership.NONE;
+  private Optional<StandbyPosition> standby = Optional.empty();
   private long timeMillis;
   private long unconfirmedEntries;
   private @Nullable AppliedStateRow applied;
@@ -126,6 +127,7 @@ public final class StoppedMemberState implements StateSource {
         var _ = state.hashOfRows(); // verifies the checksums of all rows
         state.flush();
         applied = state.applied();
+        standby = state.standby();
       }
     } catch (DataCorruptionException e) {
       throw new StartupException(
@@ -186,22 +188,11 @@ public final class StoppedMemberState implements StateSource {
     }
   }
 
+  /** A restore in place shares RocksDB's immutable files with the former data, so that it needs little room. */
   private void copy(Path from, Path to) throws IOException {
-    if (disk.isDirectory(from)) {
-      disk.createDirectories(to);
-      for (String name : DirectoryRepair.listData(disk, from)) {
-        copy(from.resolve(name), to.resolve(name));
-      }
-    } else if (disk.exists(from)) {
-      // Copy the bytes, because a file copy would also copy read-only permissions.
-      try (Disk.File in = disk.open(from, Disk.Access.READ);
-          Disk.File out = disk.open(to, Disk.Access.CREATE)) {
-        ByteBuffer part = ByteBuffer.allocate(COPY_BYTES);
-        for (long offset = 0; in.read(part.clear(), offset) >= 0; offset += part.limit()) {
-          out.writeFully(part.flip(), offset);
-        }
-      }
-    }
+    boolean isInPlace = to.startsWith(dataDir.toAbsolutePath().normalize());
+    FileTrees.copy(
+        disk, from, to, name -> isInPlace && (name.endsWith(".sst") || name.endsWith(".blob")));
   }
 
   /** Returns the snapshot that the member has received, if the state now ends with it. */
@@ -321,8 +312,18 @@ public final class StoppedMemberState implements StateSource {
   }
 
   @Override
-  public long defaultBump() {
-    return USUAL_BUMP;
+  public long highestRevision() {
+    return standby
+        .map(row ->
+            PendingHistory.of(row)
+                .map(PendingHistory::highestRevision)
+                .orElse(applied().revision() + row.getSafeBump()))
+        .orElse(0L);
+  }
+
+  /** Whether the member belongs to a standby cluster. */
+  boolean isStandby() {
+    return standby.filter(row -> PendingHistory.of(row).isEmpty()).isPresent();
   }
 
   @Override

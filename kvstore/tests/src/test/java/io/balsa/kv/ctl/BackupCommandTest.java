@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.ObjectArrays;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
@@ -50,6 +51,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -194,15 +196,15 @@ final class BackupCommandTest {
   }
 
   @Test
-  void secondRestoreExceedsAbandonedTimeline() {
-    branch("second", 1_000_000_006, (cluster, server) -> {});
-    assertThat(restore("a", "--revision=2").get("revision").getAsLong()).isEqualTo(2_000_000_002L);
+  void secondRestoreKnowsAbandonedTimeline() {
+    long abandoned = branch("second", (cluster, server) -> {});
+    assertThat(restore("a", "--revision=2").get("bumpRevision").getAsLong()).isEqualTo(abandoned);
     // Count only distinct values: a snapshot can overtake the archived log during the stop, and
     // then gets a row of its own.
     Ctl status = Ctl.expectSuccess(backup("status"));
     assertThat(column(status, "timeline").stream().distinct()).hasSize(2);
     assertThat(column(status, "lastRevision").stream().distinct())
-        .containsExactly("6", "1000000006");
+        .containsExactly("6", Long.toString(abandoned));
     Ctl.expectFailure("set --timeline", backup("restore", "--dry-run", "--index=4"));
   }
 
@@ -237,7 +239,7 @@ final class BackupCommandTest {
       "--bump-revision=" + first.get("bumpRevision")
     };
     restore("a", options);
-    branch("second", 1_000_000_006, (cluster, server) -> {});
+    long second = branch("second", (cluster, server) -> {});
     Ctl.expectFailure("already restored with these options", backup("restore", options));
     for (String id : Objects.requireNonNull(archive().resolve("timelines").toFile().list())) {
       if (!options[1].endsWith(id)) {
@@ -247,23 +249,24 @@ final class BackupCommandTest {
     Ctl.expectFailure("already restored with these options", backup("restore", options));
 
     assertThat(restore("a", Arrays.copyOf(options, 3)).get("bumpRevision").getAsLong())
-        .isEqualTo(2_000_000_000L);
+        .isEqualTo(second);
   }
 
   @Test
   void damagedHeadHidesNoTimeline() throws IOException {
     String head = "timelines/" + timeline(archive()).id();
-    branch(
-        "second",
-        1_000_000_006,
-        (cluster, server) -> {
-          commit(server, put(0));
-          cluster.await(() -> Ctl.run(backup("status")).out().contains("1000000007"));
-        });
+    long first =
+        branch(
+            "second",
+            (cluster, server) -> {
+              String next = Long.toString(snapshotRevision(archive()) + 1);
+              commit(server, put(0));
+              cluster.await(() -> Ctl.run(backup("status")).out().contains(next));
+            });
     Files.writeString(archive().resolve(head), "damaged");
     assertThat(List.of(Ctl.run(backup("status")), Ctl.run("audit", "--from=" + archive().toUri())))
         .allSatisfy(result -> {
-          assertThat(result.out()).containsPattern("[ :]6[ ,]").contains("1000000007");
+          assertThat(result.out()).containsPattern("[ :]6[ ,]").contains(Long.toString(first + 1));
           assertThat(result.err()).contains(head);
           assertThat(result.exitCode()).isEqualTo(1);
         });
@@ -273,7 +276,6 @@ final class BackupCommandTest {
   void rehearsalIsNeitherRestoredNorVerified() {
     branch(
         "production",
-        1_000_000_006,
         (cluster, server) -> {
           cluster.await(() -> Ctl.run(backup("status")).exitCode() == 0);
           List<String> timelines = column(Ctl.expectSuccess(backup("verify")), "timeline");
@@ -337,7 +339,7 @@ final class BackupCommandTest {
       ClusterMember member = cluster.member(0);
       restoreInto(member);
       try (var _ = start(cluster, archive())) {
-        awaitSnapshot(cluster, archive(), 1_000_000_006);
+        cluster.await(() -> snapshotRevision(archive()) > 6);
       }
       whileStopped.run();
       try (var _ = start(cluster, next)) {
@@ -363,14 +365,18 @@ final class BackupCommandTest {
     Ctl.expectFailure("may lack changes until", backup("restore", "--dry-run", "--time=0s"));
   }
 
-  /** Restores the latest state, and uses the new cluster once it has archived its first revision. */
-  private void branch(String name, long revision, BiConsumer<Cluster, KvServer> use) {
+  /** Restores the latest state, and uses the new cluster once it has archived its first revision, which it returns. */
+  @CanIgnoreReturnValue
+  private long branch(String name, BiConsumer<Cluster, KvServer> use) {
+    AtomicLong first = new AtomicLong();
     start(
         name,
         (cluster, server) -> {
-          awaitSnapshot(cluster, archive(), revision); // It takes over after 1.5 s of silence.
+          // It takes over after 1.5 s of silence.
+          cluster.await(() -> first.updateAndGet(_ -> snapshotRevision(archive())) > 6);
           use.accept(cluster, server);
         });
+    return first.get();
   }
 
   private void start(String name, BiConsumer<Cluster, KvServer> use) {

@@ -62,7 +62,7 @@ final class EtcdToolsTest {
   }
 
   @Test
-  void backupHasFormatOfEtcdAndKeepsItsRevision() throws IOException {
+  void backupHasFormatOfEtcdAndItsRestoreBeginsANewHistory() throws IOException {
     try (EmbeddedStore store = EmbeddedStore.start()) {
       String etcdctl = "etcdctl --command-timeout 60s --endpoints " + store.endpoints().get(0);
       assertThat(run(etcdctl + " put key value").out()).isEqualTo("OK\n");
@@ -71,7 +71,7 @@ final class EtcdToolsTest {
           .isEqualTo("Snapshot saved at %s/db\nServer version 3.7.0\n", dir);
       assertThat(BboltFile.isBbolt(dir.resolve("db"))).isTrue();
       assertThat(run(etcdctl + " snapshot restore DIR/db --data-dir DIR/new").err())
-          .contains("The revision is 2 ");
+          .contains("ends at revision 2. The new cluster begins at a higher one");
     }
   }
 

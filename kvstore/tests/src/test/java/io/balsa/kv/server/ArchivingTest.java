@@ -306,7 +306,7 @@ final class ArchivingTest {
       Trees.delete(member.dataDir());
       Files.move(dir.resolve("former"), member.dataDir());
       assertThatThrownBy(() -> KvServer.start(member.config("--force-new-cluster")).close())
-          .hasMessageContainingAll("this member is behind", restored.id());
+          .hasMessageContainingAll("the histories differ", restored.id());
     }
   }
 

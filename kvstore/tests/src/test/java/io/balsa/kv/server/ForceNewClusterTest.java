@@ -10,7 +10,6 @@ import io.balsa.kv.proto.Member;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
-import io.balsa.raft.model.EntryId;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -157,11 +156,10 @@ final class ForceNewClusterTest {
       for (int i = 0; i < 100; i++) {
         assertThat(member.get("key" + i)).isEqualTo("acknowledged" + i);
       }
-      assertThat(member.put(key, "written")).isGreaterThan(101);
+      assertThat(member.put(key, "written")).isGreaterThan(1_000_000_000);
       assertThat(member.get(key)).isEqualTo("written");
       var list = member.memberList(true);
       assertThat(list.getMembersList()).extracting(Member::getName).containsExactly("m0");
-      assertThat(new EntryId(list.getHeader().getRaftTerm(), 0).epoch()).isOne();
       return list.getHeader().getClusterId();
     }
   }
@@ -186,8 +184,8 @@ final class ForceNewClusterTest {
       try (MemberClient member = new MemberClient(cluster, 0)) {
         assertThat(member.get("key")).isEqualTo("value");
       }
-      assertThat(MemberIdentity.decode(Files.readAllBytes(identity)))
-          .isEqualTo(found.asOnlyMember(4711, Kind.FORCED));
+      MemberIdentity forced = MemberIdentity.decode(Files.readAllBytes(identity));
+      assertThat(forced).isEqualTo(found.asOnlyMember(forced.clusterId(), Kind.FORCED));
     }
   }
 

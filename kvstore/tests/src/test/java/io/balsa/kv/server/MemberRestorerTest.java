@@ -1,18 +1,18 @@
 package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.testkit.disk.FaultyDisk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,23 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 final class MemberRestorerTest {
   @TempDir private Path parent;
-
-  /** A restore that fails while moving its files into place must leave nothing, so that the operator can use the directory again. */
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void failedPublishLeavesNoDirectory(int call) throws IOException {
-    Path draft = Files.createDirectory(parent.resolve("data.restoring"));
-    Files.writeString(draft.resolve("identity"), "");
-    Path target = parent.resolve("data");
-    FaultyDisk disk = new FaultyDisk(Disk.ofSystem());
-    disk.failAt(call, FaultyDisk.Fault.BROKEN, false);
-    assertThatThrownBy(() -> MemberRestorer.publish(disk, draft, target))
-        .isInstanceOf(RestoreException.class)
-        .hasMessageContaining(target.toString())
-        .hasMessageContaining("Input/output error")
-        .hasMessageContaining("The restored data was deleted");
-    assertThat(target).doesNotExist();
-  }
 
   /** The restore needs no certificates, because it connects to no other member. */
   @Test
@@ -104,6 +87,28 @@ final class MemberRestorerTest {
         .isNotEmptyDirectory();
     assertRefusesEtcd(walDir);
     assertThat(target.resolve("member/snap")).isEmptyDirectory();
+  }
+
+  @Test
+  void rootGivesTheFilesToTheOwnerOfTheDirectory() throws IOException {
+    assumeTrue(Files.getAttribute(parent, "unix:uid").equals(0), "only root can");
+    Path home = Files.createDirectory(parent.resolve("home"));
+    Files.setAttribute(home, "unix:uid", 4711);
+    String[] restore = {
+      "restore",
+      snapshotOfEtcd().toString(),
+      "--data-dir=" + home.resolve("new/data"),
+      "--wal-dir=" + home.resolve("new/wal")
+    };
+
+    Ctl.expectSuccess(restore);
+    Ctl.expectSuccess(restore);
+
+    try (Stream<Path> files = Files.walk(home)) {
+      assertThat(files)
+          .allSatisfy(file ->
+              assertThat(Files.getAttribute(file, "unix:uid")).as("%s", file).isEqualTo(4711));
+    }
   }
 
   private static void assertRefusesEtcd(Path walDir) {

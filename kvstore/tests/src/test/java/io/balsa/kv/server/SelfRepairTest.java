@@ -272,10 +272,9 @@ final class SelfRepairTest {
     cluster.member(2).stop();
     Files.delete(data("log/identity"));
     ServerConfig forcing = cluster.member(DAMAGED).config("--force-new-cluster");
-    try (ThreadRuntime runtime = new ThreadRuntime();
-        DataDirectory directory =
-            DataDirectory.open(Disk.ofSystem(), forcing.dataDir(), identity(), Optional.empty())) {
-      ForceNewCluster.apply(forcing, directory, MemberEnvironment.SYSTEM, runtime);
+    try (DataDirectory directory =
+        DataDirectory.open(Disk.ofSystem(), forcing.dataDir(), identity(), Optional.empty())) {
+      ForceNewCluster.apply(forcing, directory, MemberEnvironment.SYSTEM);
     }
 
     cluster.member(DAMAGED).start();

@@ -111,6 +111,7 @@ final class SnapshotExchangeTest {
                 "snapshot",
                 "restore",
                 fromEtcd.toString(),
+                "--bump-revision=0",
                 "--name=m0",
                 "--initial-cluster=" + restored.initialCluster(),
                 "--initial-advertise-peer-urls=" + restored.member(0).peerUrl(),

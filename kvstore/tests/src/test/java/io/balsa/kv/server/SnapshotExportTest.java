@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.hash.Hashing;
 import com.google.gson.JsonObject;
 import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.model.FirstRevision;
 import io.balsa.kv.server.config.JvmHeap;
-import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
@@ -198,15 +198,19 @@ final class SnapshotExportTest {
 
   private void assertRestores(String value, long revision) {
     try (Cluster cluster = TestClusters.stopped(dir.resolve("restored"), 1)) {
-      Ctl.expectSuccess(
-          Stream.concat(
-                  Stream.of("snapshot", "restore", file()),
-                  cluster.member(0).identityFlags().stream())
-              .toArray(String[]::new));
+      Ctl restored =
+          Ctl.expectSuccess(
+              Stream.concat(
+                      Stream.of("snapshot", "restore", file()),
+                      cluster.member(0).identityFlags().stream())
+                  .toArray(String[]::new));
+      assertThat(restored.out()).contains("ends at revision " + revision + ".");
+      long restoredMillis = System.currentTimeMillis();
       cluster.startAll();
       try (MemberClient client = new MemberClient(cluster, 0)) {
         assertThat(client.get("key")).isEqualTo(value);
-        assertThat(client.put("next", "")).isEqualTo(revision + StateSource.USUAL_BUMP + 1);
+        assertThat(client.put("next", ""))
+            .isGreaterThan(FirstRevision.ofNewHistory(revision, restoredMillis));
       }
     }
   }

@@ -65,7 +65,7 @@ final class SnapshotRestoreTest {
     Cluster restored = TestClusters.stopped(dir.resolve("new"), 3);
     for (int i = 0; i < 3; i++) {
       Ctl made = restore(restored, i, file);
-      assertThat(made.out()).contains("The revision is " + (revision + BUMP));
+      assertThat(made.out()).contains("ends at revision " + revision);
     }
     try (restored) {
       restored.startAll();
@@ -77,8 +77,7 @@ final class SnapshotRestoreTest {
       try (MemberClient member = new MemberClient(restored, 1)) {
         AuthClient root = new AuthClient(member.channel()).as("root");
         var put = root.kv().put(MemberClient.putRequest("key0", "new"));
-        assertThat(put.getHeader().getRevision()).isEqualTo(revision + BUMP + 1);
-        watchFromBeforeIsTold(root, revision + 1, revision + BUMP);
+        watchFromBeforeIsTold(root, revision + 1, put.getHeader().getRevision() - 1);
       }
       restored.member(2).stop();
       restored.member(2).start();
@@ -101,6 +100,31 @@ final class SnapshotRestoreTest {
     }
     try (Cluster restored = TestClusters.stopped(dir.resolve("new"), 1)) {
       assertThat(restore(restored, 0, file).err()).contains("CORRUPT", "balsactl alarm disarm");
+      restored.startAll();
+      String endpoint = "--endpoints=" + restored.clientUrls();
+      Ctl.expectFailure("corrupt cluster", "put", "key", "value", endpoint);
+
+      Ctl.expectSuccess("alarm", "disarm", endpoint);
+
+      restored.await(() -> Ctl.run("put", "key", "value", endpoint).exitCode() == 0);
+      assertThat(restored.member(0).client().status().getHeader().getRevision())
+          .isGreaterThan(BUMP);
+    }
+  }
+
+  @Test
+  void repeatedRestoreOfOneFileReusesNoRevision() throws Exception {
+    Path file = save(dir.resolve("old"), dir.resolve("backup.db"));
+    long highest = 0;
+    for (String options : List.of("", "--bump-revision=1000000000 --mark-compacted", "")) {
+      try (Cluster restored = TestClusters.stopped(dir.resolve("after" + highest), 1)) {
+        restore(restored, 0, file, options.isEmpty() ? new String[0] : options.split(" ", -1));
+        restored.startAll();
+        try (MemberClient member = new MemberClient(restored, 0)) {
+          assertThat(member.put("key", "first")).isGreaterThan(highest);
+          highest = member.put("key", "second");
+        }
+      }
     }
   }
 
@@ -207,13 +231,13 @@ final class SnapshotRestoreTest {
   void restoreNeverOverwritesExistingData() throws Exception {
     Path file = save(dir.resolve("old"), dir.resolve("backup.db"));
     Cluster restored = TestClusters.stopped(dir.resolve("new"), 1);
-    Path draft = dir.resolve("new/m0/data.restoring/member/balsa/state");
+    Path draft = dir.resolve("new/m0/data/.restoring/member/balsa/state");
     Files.createDirectories(draft);
     Files.writeString(draft.resolve("left"), "by an interrupted restore");
 
     restore(restored, 0, file, "--bump-revision=0");
     assertThat(restored.member(0).filesDir().resolve("state/left")).doesNotExist();
-    assertThat(dir.resolve("new/m0/data.restoring")).doesNotExist();
+    assertThat(dir.resolve("new/m0/data/.restoring")).doesNotExist();
     byte[] identity = Files.readAllBytes(restored.member(0).filesDir().resolve("identity"));
 
     Ctl.expectFailure(

@@ -8,6 +8,7 @@ import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.model.FirstRevision;
 import io.balsa.kv.proto.admin.AdminGrpc;
 import io.balsa.kv.proto.admin.ClaimBackupRequest;
 import io.balsa.kv.proto.command.FollowedChanges;
@@ -50,13 +51,14 @@ final class StandbyTest {
       restore(second, "backup restore " + from);
       assertThat(ctl(second, "standby status")).contains("timeline");
       failOver(source, standby, from);
+      long failedOverMillis = System.currentTimeMillis();
 
-      standby.await(() -> Ctl.run("backup", "status", from).out().contains("10000000"));
+      standby.await(() -> Ctl.run("backup", "status", from).out().matches("(?s).* [0-9]{13} .*"));
       Ctl.expectFailure("can't choose among the timelines", args(second, "standby follow " + from));
       assertThat(ctl(standby, "backup claim --force")).contains("Taking over from timeline");
       Ctl.expectFailure("the archive is on timeline", args(second, "standby follow " + from));
-      assertThat(ctl(second, "standby promote --force"))
-          .contains("after revision " + (2 * BUMP + 1));
+      assertThat(promotedAt(ctl(second, "standby promote --force")))
+          .isGreaterThan(FirstRevision.ofNewHistory(0, failedOverMillis));
     }
   }
 
@@ -255,21 +257,26 @@ final class StandbyTest {
     assertThat(ctl(standby, "user get root")).contains("Roles: root");
   }
 
+  private static long promotedAt(String output) {
+    return Long.parseLong(output.replaceAll("(?s).*after revision ([0-9]+).*", "$1"));
+  }
+
   private static void promote(Cluster standby, long last) throws Exception {
     try (StoreClient client =
             StoreClient.builder(List.of(standby.member(0).clientUrl())).user("root", "pw").build();
         WatchQueue current = watch(client, 0);
         WatchQueue ahead = watch(client, last + 5)) {
-      assertThat(ctl(standby, "standby promote --force"))
-          .contains("after revision " + (last + BUMP))
-          .doesNotContain("unknown");
+      String output = ctl(standby, "standby promote --force");
+      assertThat(output).doesNotContain("unknown");
+      long first = promotedAt(output);
+      assertThat(first).isGreaterThan(last + BUMP);
       assertThat(ctl(standby, "standby promote")).contains("already promoted");
-      assertThat(current.take().getCompactRevision()).isEqualTo(last + BUMP);
-      assertThat(ahead.take().getCompactRevision()).isEqualTo(last + BUMP);
+      assertThat(current.take().getCompactRevision()).isEqualTo(first);
+      assertThat(ahead.take().getCompactRevision()).isEqualTo(first);
       Ctl.expectFailure("compacted", args(standby, "get key --rev=" + (last + 1)));
-      try (WatchQueue fresh = watch(client, last + BUMP)) {
+      try (WatchQueue fresh = watch(client, first)) {
         ctl(standby, "put new value");
-        assertThat(fresh.take().getEvents(0).getKv().getModRevision()).isEqualTo(last + BUMP + 1);
+        assertThat(fresh.take().getEvents(0).getKv().getModRevision()).isEqualTo(first + 1);
       }
     }
   }

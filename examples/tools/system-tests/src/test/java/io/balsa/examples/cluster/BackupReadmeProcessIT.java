@@ -42,7 +42,7 @@ class BackupReadmeProcessIT {
   @Tag("long")
   void lostClusterIsRestoredFromArchive() throws Exception {
     assertThat(withArchive("verify", "restore"))
-        .contains("LAST REVISION", " ok\n", "The revision is 1000000002")
+        .contains("LAST REVISION", " ok\n", "ends at revision 2.")
         .endsWith("greeting\nhello\n");
   }
 
@@ -76,7 +76,7 @@ class BackupReadmeProcessIT {
   @Tag("long")
   void backupIsRestoredToNewCluster() throws Exception {
     int port = freeBasePort();
-    String commands = commands("docs/store/snapshots.md", "backup", port);
+    String commands = commands("docs/store/restore.md", "backup", port);
     int restore = commands.indexOf("for n in");
     String before = commands.substring(0, restore);
     String after = commands.substring(restore);
@@ -84,10 +84,9 @@ class BackupReadmeProcessIT {
     String saved = sh(before);
     assertThat(saved).contains("to backup.db", "REVISION", "is undamaged");
     assertThat(dir.resolve("backup.db")).isRegularFile();
-    assertThat(dir.resolve("cluster/n1")).doesNotExist();
 
     String restored = sh(after);
-    assertThat(restored).contains("for member n3").contains("The revision is 10000000");
+    assertThat(restored).contains("for member n3").contains("begins at a higher one");
     assertThat(sh(bin + "/cluster status --json --dir=" + dir.resolve("cluster")))
         .doesNotContain("\"healthy\": false");
   }

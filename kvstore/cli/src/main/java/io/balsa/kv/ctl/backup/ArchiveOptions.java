@@ -60,6 +60,19 @@ public final class ArchiveOptions {
     return url.isPresent();
   }
 
+  /** For a command that names these in its own way. */
+  static ArchiveOptions of(String url, Optional<Path> keyFile, Optional<String> timeline) {
+    ArchiveOptions options = new ArchiveOptions();
+    options.url = Optional.of(url);
+    options.keyFile = keyFile;
+    options.timeline = timeline;
+    return options;
+  }
+
+  Optional<Path> workDir() {
+    return workDir;
+  }
+
   public Archive open(CommandSpec command) {
     if (archive == null) {
       Invocation invocation = Invocation.of(command);

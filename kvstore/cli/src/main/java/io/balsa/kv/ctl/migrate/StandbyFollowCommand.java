@@ -178,7 +178,8 @@ final class StandbyFollowCommand implements Callable<Integer> {
    */
   private void recordSafeBump(ArchiveOptions archive, StandbyCluster standby, CommandDone now)
       throws IOException {
-    long bump = ArchivedRevisions.bumpBeyond(archive.open(command), now.getHeader().getRevision());
+    long highest = ArchivedRevisions.highest(archive.open(command));
+    long bump = Math.max(0, highest - now.getHeader().getRevision());
     send(
         standby,
         FollowedChanges.newBuilder()

@@ -7,9 +7,9 @@ import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
 import io.balsa.kv.lease.LeaseHold;
+import io.balsa.kv.model.FirstRevision;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
-import io.balsa.kv.snapshot.StateSource;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -75,7 +75,7 @@ final class StandbyPromoteCommand implements Callable<Integer> {
   @Option(
       names = "--bump-revision",
       paramLabel = "N",
-      description = "Must exceed the number of lost revisions (1000000000 or more).")
+      description = "Begin above revision N. Needed only if a clock is or was wrong.")
   private Optional<Long> givenBump = Optional.empty();
 
   @Option(
@@ -160,8 +160,9 @@ final class StandbyPromoteCommand implements Callable<Integer> {
               .formatted(SILENCE_MIN.toSeconds()));
     }
     if (!isDryRun) {
-      long bump =
-          givenBump.orElse(Math.max(StateSource.USUAL_BUMP, state.getStandby().getSafeBump()));
+      long revision = state.getHeader().getRevision();
+      long known = Math.max(givenBump.orElse(0L), revision + state.getStandby().getSafeBump());
+      long bump = FirstRevision.ofNewHistory(known, System.currentTimeMillis()) - revision;
       // A hold that was copied from the source would hold all leases, and nothing would attend it.
       CommandDone done =
           standby.send(

@@ -19,18 +19,22 @@ final class ArchiveComparison {
       names = "--balsa-backup-url",
       paramLabel = "URL|off",
       description =
-          "If FILE is a data directory: the archive to compare it with, or off to accept the loss"
+          "If the source is a data directory: the archive to compare it with, or off to accept the loss"
               + " of later changes (default: the archive that its cluster has written to).")
   private Optional<String> url = Optional.empty();
 
   @Option(
-      names = "--balsa-backup-key-file",
+      names = {"--key-file", "--balsa-backup-key-file"},
       paramLabel = "FILE",
-      description = "Key of that archive, if it is encrypted.")
+      description = "Key of the archive, if it is encrypted.")
   private Optional<Path> keyFile = Optional.empty();
 
-  boolean hasOptions() {
-    return url.isPresent() || keyFile.isPresent();
+  boolean hasUrl() {
+    return url.isPresent();
+  }
+
+  Optional<Path> keyFile() {
+    return keyFile;
   }
 
   /** Throws a {@link CtlException} if the archive has changes after the directory's last entry, or can't be read. Blocks. */

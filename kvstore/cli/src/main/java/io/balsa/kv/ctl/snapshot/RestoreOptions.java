@@ -1,20 +1,28 @@
 package io.balsa.kv.ctl.snapshot;
 
+import io.balsa.kv.ctl.client.Invocation;
+import io.balsa.kv.ctl.client.StopSignal;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.members.InitialCluster;
+import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.MemberRestorer;
-import java.io.PrintWriter;
+import io.balsa.kv.server.config.JvmHeap;
+import io.balsa.kv.server.config.Tuning;
+import io.balsa.kv.snapshot.StateSource;
+import io.balsa.raft.runtime.ThreadRuntime;
+import java.io.IOException;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The options of the commands that create a member of a new cluster, and their common output. */
+/** The options of the commands that restore as etcd does: each member separately, into an empty directory. */
 public final class RestoreOptions {
-  private static final String DEFAULT_URL = "http://localhost:2380";
+  public static final String DEFAULT_URL = "http://localhost:2380";
+  public static final String BUMP_HELP =
+      "0 continues the source's revisions, which is right only if its cluster has no later writes."
+          + " By default, the new cluster begins above all earlier ones; another N also makes it begin above N.";
 
   @Option(names = "--name", description = "Name of the member (${DEFAULT-VALUE}).")
   private String name = "default";
@@ -56,12 +64,7 @@ public final class RestoreOptions {
               + " snapshot: see 'balsactl standby'.")
   private boolean standby;
 
-  @Option(
-      names = "--bump-revision",
-      paramLabel = "N",
-      description =
-          "Number to add to the revision (default: 1000000000; 0 for a snapshot of etcd,"
-              + " and in etcdutl and etcdctl).")
+  @Option(names = "--bump-revision", paramLabel = "N", description = BUMP_HELP)
   private Optional<Long> bumpRevision = Optional.empty();
 
   @Option(
@@ -70,14 +73,13 @@ public final class RestoreOptions {
       arity = "0..1",
       fallbackValue = "true",
       description =
-          "Mark all revisions before the new revision as compacted"
-              + " (default: true if --bump-revision is greater than 0).")
+          "As in etcd. Earlier revisions are always compacted, unless --bump-revision is 0.")
   private Optional<Boolean> markCompacted = Optional.empty();
 
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();
 
-  public MemberRestorer.Options toOptions(boolean skipsHashCheck) {
+  public MemberRestorer.Options toOptions() {
     return new MemberRestorer.Options(
         name,
         initialCluster,
@@ -88,38 +90,46 @@ public final class RestoreOptions {
         standby,
         bumpRevision,
         markCompacted,
-        skipsHashCheck,
-        new ByteProgress(command.commandLine().getErr(), "restored"));
+        false,
+        progress(command));
   }
 
   void useRulesOfEtcdutl() {
-    long bump = bumpRevision.orElse(0L);
-    if (markCompacted.orElse(false) != (bump > 0)) {
+    if (markCompacted.orElse(false) != (bumpRevision.orElse(0L) > 0)) {
       throw new CtlException(
           CtlException.INVALID_ARGUMENTS,
           "--bump-revision and --mark-compacted belong together: set both");
     }
-    bumpRevision = Optional.of(bump);
+    markCompacted = Optional.empty();
   }
 
-  public static Map<String, Object> json(MemberRestorer.Result restored) {
-    Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("dataDir", restored.dataDir().toString());
-    fields.put("clusterId", Long.toHexString(restored.clusterId()));
-    fields.put("memberId", restored.member().toString());
-    fields.put("members", restored.members());
-    fields.put("savedRevision", restored.savedRevision());
-    fields.put("revision", restored.revision());
-    return fields;
+  /** Checks the options and the directory, and returns the restore into it. */
+  public Restored.Target target() throws IOException {
+    MemberRestorer restorer = new MemberRestorer(MemberEnvironment.SYSTEM, Tuning.NONE);
+    restorer.check(toOptions());
+    cleanUpAfterSignal(command);
+    return source -> Optional.of(restorer.run(source, toOptions()));
   }
 
-  /** @param source the noun for the origin of the state */
-  public void print(PrintWriter out, MemberRestorer.Result restored, String source) {
-    out.printf(
-        "Created %s for member %s (%s) of the new cluster %s%n",
-        restored.dataDir(), name, restored.member(), Long.toHexString(restored.clusterId()));
-    out.printf(
-        "The revision is %d (%d in the %s)%n",
-        restored.revision(), restored.savedRevision(), source);
+  /** Returns a restore into temporary files. */
+  public static Restored.Target dryRun(CommandSpec command, Optional<Path> workDir) {
+    return source -> {
+      Invocation invocation = Invocation.of(command);
+      Path parent = workDir.isPresent() ? workDir.get() : invocation.temporaryDirectory();
+      Path state = invocation.scratchDirectory(parent).resolve("state");
+      try (ThreadRuntime runtime = new ThreadRuntime()) {
+        return source.createState(
+            runtime, state, JvmHeap.stateOfTool(), progress(command), Optional::empty);
+      }
+    };
+  }
+
+  /** Lets a signal interrupt the restore, which then deletes its unfinished files. */
+  public static void cleanUpAfterSignal(CommandSpec command) {
+    Invocation.of(command).atEnd(new StopSignal(Thread.currentThread()::interrupt)::close);
+  }
+
+  public static StateSource.Progress progress(CommandSpec command) {
+    return new ByteProgress(command.commandLine().getErr(), "restored");
   }
 }

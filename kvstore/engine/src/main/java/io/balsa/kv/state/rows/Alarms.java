@@ -85,11 +85,11 @@ public final class Alarms {
           case FOLLOWED_CHANGES, COMPACTION, AUTO_COMPACTION -> true;
           default -> false;
         };
-    if (isStandby && !isAllowedOnStandby && (changesData(command) || changesAuth(command))) {
-      return Optional.of(KvError.STANDBY);
-    }
     if (corrupt && changesData(command)) {
       return Optional.of(KvError.CORRUPT_CLUSTER);
+    }
+    if (isStandby && !isAllowedOnStandby && (changesData(command) || changesAuth(command))) {
+      return Optional.of(KvError.STANDBY);
     }
     if (noSpace && SpaceCost.of(command) > 0) {
       return Optional.of(KvError.NO_SPACE);

@@ -62,7 +62,7 @@ public final class DataDirectory implements AutoCloseable {
   private final Disk disk;
   private final Path dir;
   private final LogLocation logLocation;
-  private final Closeable lock;
+  private Closeable lock;
   private MemberIdentity identity;
 
   private DataDirectory(
@@ -315,9 +315,38 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   private static Closeable lock(Disk disk, Path dir) throws IOException {
-    return disk.lock(filesIn(dir).resolve(LOCK))
+    return disk.lock(filesIn(dir).resolve(LOCK)).orElseThrow(() -> inUse(dir));
+  }
+
+  static StartupException inUse(Path dir) {
+    return new StartupException("the data directory " + dir + " is in use by another process");
+  }
+
+  /** Prevents starts of the member until the result is closed; empty if it is running. */
+  static Optional<Closeable> tryLock(Disk disk, Path dir) throws IOException {
+    Path file = filesIn(dir).resolve(LOCK);
+    return disk.exists(file) ? disk.lock(file) : Optional.of(() -> {});
+  }
+
+  /** Throws a {@link StartupException} if a member is running in the directory. */
+  public static void requireStopped(Disk disk, Path dir) throws IOException {
+    tryLock(disk, dir)
         .orElseThrow(() ->
-            new StartupException("the data directory " + dir + " is in use by another process"));
+            new StartupException(
+                "the member in " + dir + " is running. Stop it first. Nothing was changed"))
+        .close();
+  }
+
+  /** Unlocks the directory while a {@link Replacement} runs, and continues with the files and the identity that it leaves. */
+  public void reopenAfter(Runnable replacement) {
+    close();
+    replacement.run();
+    try {
+      lock = lock(disk, dir);
+      identity = readIdentity(disk, dir).orElseThrow();
+    } catch (IOException e) {
+      throw unusable(dir, e);
+    }
   }
 
   private static Optional<MemberIdentity> readIdentity(Disk disk, Path dir) throws IOException {
@@ -398,22 +427,10 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Durably deletes the {@link MembersFile}, so that only the members in the identity are known. */
-  public void forgetMembers() {
+  private void forgetMembers() {
     try {
       disk.deleteAll(filesIn(dir).resolve(MembersFile.FILE));
       disk.force(filesIn(dir));
-    } catch (IOException e) {
-      throw unusable(dir, e);
-    }
-  }
-
-  /**
-   * Durably withdraws the record of the Raft cluster that the member has joined. The next start then accepts a log without an
-   * identity, as after a restore.
-   */
-  public void forgetCluster() {
-    try {
-      repair().recordCluster(HostIdentity.NO_CLUSTER);
     } catch (IOException e) {
       throw unusable(dir, e);
     }
@@ -585,7 +602,7 @@ public final class DataDirectory implements AutoCloseable {
     disk.force(filesIn(dir));
   }
 
-  /** Logs a warning if {@link #clear} has kept data that the operator hasn't deleted yet. */
+  /** Logs the data that {@link #clear} or a {@link Replacement} has kept, and that the operator hasn't deleted yet. */
   public void warnOfKeptData() {
     try {
       List<Path> kept = repair().listKept(List.of(log(), state(), snapshots()));
@@ -594,6 +611,12 @@ public final class DataDirectory implements AutoCloseable {
             "a repair has kept former data in {}. If the cluster lacks writes, rescue them from there; otherwise delete"
                 + " these folders. See 'Rescue writes from the kept folders' in docs/store/replace-member.md",
             kept);
+      }
+      List<Path> former = Replacement.listFormer(disk, dir);
+      if (!former.isEmpty()) {
+        log.info(
+            "a restore has kept the former data in {}. Delete it when you no longer need it",
+            former);
       }
     } catch (IOException e) {
       log.warn("can't look for data that a repair has kept in {}: {}", dir, e.toString());

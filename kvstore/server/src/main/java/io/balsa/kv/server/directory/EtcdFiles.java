@@ -79,6 +79,10 @@ public final class EtcdFiles {
     return separateWalDir.orElse(dataDir.resolve("member/wal"));
   }
 
+  Path marker() {
+    return walDir().resolve(MARKER);
+  }
+
   /** Returns whether etcd has a log here, and therefore ignores the flags that describe a new cluster. */
   public boolean hasLog() {
     try {

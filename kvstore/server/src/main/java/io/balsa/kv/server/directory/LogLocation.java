@@ -175,6 +175,11 @@ final class LogLocation {
     }
   }
 
+  /** Records that the log has moved here. Replaces even a damaged record. */
+  void relocate() throws IOException {
+    write(withId(FileLogAudit.findId(disk, path)));
+  }
+
   /** Forgets the id of the log, because a new log will be created at the same location. */
   void forget() throws IOException {
     write(withId(Optional.empty()));

@@ -81,7 +81,7 @@ public record StartRules(ServerConfig config, StartFacts facts) {
   private StartDecision bootstrap(List<MembersResponse> lists) {
     MemberId self = initial().memberId(config.name());
     for (MembersResponse list : lists) {
-      if (mayRefill() && findSelf(list).isPresent()) {
+      if ((mayRefill() && findSelf(list).isPresent()) || isAwaitedBy(list)) {
         return askToJoin();
       }
       // After a restore or a replacement, the cluster knows this member under another id.
@@ -219,8 +219,8 @@ public record StartRules(ServerConfig config, StartFacts facts) {
   }
 
   private StartDecision checkFounder(MemberIdentity self, Answers answers) {
-    boolean mayJoin = mayRefill() || config.joinsExisting();
     for (MembersResponse list : answers.lists()) {
+      boolean mayJoin = mayRefill() || config.joinsExisting() || isAwaitedBy(list);
       boolean isOtherCluster = list.getClusterId() != self.clusterId();
       Optional<Member> listed =
           findSelf(list).filter(found -> isOtherCluster || found.getID() != self.member().value());
@@ -255,6 +255,13 @@ public record StartRules(ServerConfig config, StartFacts facts) {
         .filter(member -> isAt(member, config.urls().advertisePeer()) || hasMovedHere(member))
         .filter(member -> !MemberList.isStarted(member) || member.getName().equals(config.name()))
         .findFirst();
+  }
+
+  /** Returns whether another cluster than that of the flags waits for this member's first start, as a restored one does. */
+  private boolean isAwaitedBy(MembersResponse cluster) {
+    return cluster.getClusterId() != initial().clusterId()
+        && cluster.getTokenHash() == initial().tokenHash()
+        && findSelf(cluster).filter(self -> !MemberList.isStarted(self)).isPresent();
   }
 
   private static Optional<Member> findAt(MembersResponse cluster, List<URI> urls) {

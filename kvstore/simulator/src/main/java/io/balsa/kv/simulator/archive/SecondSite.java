@@ -10,6 +10,7 @@ import io.balsa.kv.backup.ArchivedState;
 import io.balsa.kv.backup.FollowedBatch;
 import io.balsa.kv.backup.Moment;
 import io.balsa.kv.call.Rpc;
+import io.balsa.kv.model.FirstRevision;
 import io.balsa.kv.proto.admin.FinalizeUpgradeRequest;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
@@ -23,10 +24,11 @@ import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.member.SimMembers;
 import io.balsa.kv.simulator.run.Phase;
 import io.balsa.kv.simulator.run.StoreRun;
-import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.rows.PendingHistory;
 import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.archive.TimelineReader.Interval;
+import io.balsa.raft.testkit.world.SimProcess;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -211,7 +213,9 @@ final class SecondSite {
     oracle.register(recording);
     Content content = Content.of(recording.state);
     Optional<StandbyPosition> position = recording.state.standby();
-    if (position.isPresent()) {
+    if (position.flatMap(PendingHistory::of).isPresent()) {
+      oracle.compareKeys(BRANCHES, recording.state, source.at(index).content().revision());
+    } else if (position.isPresent()) {
       index = position.get().getIndex();
       oracle.compareKeys(FOLLOWS, recording.state, content.revision());
       oracle.compare(FOLLOWS, content, source.at(index).content());
@@ -234,7 +238,10 @@ final class SecondSite {
       run.sleep(10 * MILLI);
     }
     if (isStandby) {
-      send(FollowedChanges.newBuilder().setPromoteBump(StateSource.USUAL_BUMP).build());
+      send(
+          FollowedChanges.newBuilder()
+              .setPromoteBump(FirstRevision.ofNewHistory(0, SimProcess.EPOCH_MILLIS))
+              .build());
       isFollowing = false;
     } else {
       restore();

@@ -19,7 +19,9 @@ public final class CarelessStoreSeeds extends WorldRunner {
 
   /** Blocks until the run has ended, and throws its first failure. */
   public static void makeMistakes(StoreRun run) {
-    if (run.random().nextInt(4) == 0) {
+    if (run.enables("restores", 25)) {
+      new Restores(run).run();
+    } else if (run.random().nextInt(4) == 0) {
       new Relocations(run).run();
     } else if (run.random().nextInt(3) == 0) {
       new EmptiedMembers(run).run();

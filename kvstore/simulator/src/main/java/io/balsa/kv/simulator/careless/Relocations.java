@@ -2,7 +2,9 @@ package io.balsa.kv.simulator.careless;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
+import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.simulator.member.Exit;
@@ -11,7 +13,7 @@ import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.member.SimMembers;
 import io.balsa.kv.simulator.run.StoreRun;
-import io.balsa.kv.state.history.HashKv;
+import io.balsa.kv.state.ReadView;
 import io.balsa.raft.testkit.disk.MemoryDisk;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -52,8 +54,8 @@ final class Relocations implements MemberListener {
   private final Set<String> stagingHosts = new HashSet<>();
   private final Map<SimMember, String> lastErrors = new HashMap<>();
 
-  /** The checksum of all keys after the latest write. */
-  private Optional<HashKv> written = Optional.empty();
+  /** All keys after the latest write. None is ever changed, and a fork keeps their revisions, but not the history. */
+  private List<KeyValue> written = List.of();
 
   Relocations(StoreRun run) {
     this.run = run;
@@ -235,7 +237,7 @@ final class Relocations implements MemberListener {
     PutRequest.Builder put =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k" + run.now()));
     repeat(writer, () -> context(writer).router().propose(KvCommand.newBuilder().setPut(put)));
-    written = Optional.of(context(writer).state().hashKv(0));
+    written = keys(writer, 0);
     members.values().forEach(this::awaitData);
     run.sleep(3 * electionNanos());
   }
@@ -243,13 +245,25 @@ final class Relocations implements MemberListener {
   private void awaitData(SimMember member) {
     awaitReady(member);
     repeat(member, () -> context(member).router().readBarrier());
-    written.ifPresent(hash ->
-        run.check(
-            hash.equals(context(member).state().hashKv(hash.hashRevision())),
-            "OneHistory",
-            "%s lacks %s",
-            member,
-            hash));
+    if (!written.isEmpty()) {
+      long revision = written.stream().mapToLong(KeyValue::getModRevision).max().orElseThrow();
+      run.check(
+          written.equals(keys(member, revision)), "OneHistory", "%s lacks %s", member, written);
+    }
+  }
+
+  /** Returns the keys that were written through a revision; all for 0. */
+  private static List<KeyValue> keys(SimMember member, long through) {
+    ByteString all = ByteString.copyFrom(new byte[1]);
+    try (ReadView view = context(member).state().view()) {
+      return view.range(
+              RangeRequest.newBuilder()
+                  .setKey(all)
+                  .setRangeEnd(all)
+                  .setMaxModRevision(through)
+                  .build())
+          .getKvsList();
+    }
   }
 
   private void repeat(SimMember member, Supplier<CompletableFuture<?>> call) {

@@ -85,7 +85,7 @@ final class Remedies {
     if (serving.isPresent() && outsider.isPresent()) {
       joinEmpty(outsider.get(), serving.get());
     } else if (members.stream()
-        .anyMatch(member -> advises(member, "snapshot restore", "lost-majority.md"))) {
+        .anyMatch(member -> advises(member, "snapshot restore", "restore.md"))) {
       run.check(!backups.isEmpty(), "MinorityHeals", "%s", complaints());
       restore(backups);
     }

@@ -15,6 +15,7 @@ import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.member.SimMembers;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.raft.model.DataCorruptionException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -32,6 +33,7 @@ final class Supervisor implements MemberListener {
   private final Set<SimMember> refilling = new HashSet<>();
   private final Map<SimMember, String> errors = new HashMap<>();
   private boolean isExisting;
+  private List<String> flags = List.of();
 
   Supervisor(StoreRun run, SimMembers site, List<SimMember> members) {
     this.run = run;
@@ -45,6 +47,11 @@ final class Supervisor implements MemberListener {
   /** Lets later starts use {@code --initial-cluster-state=existing}, so that empty members don't bootstrap a new cluster. */
   void declareExisting() {
     isExisting = true;
+  }
+
+  /** Adds these flags to later starts, in place of those of an earlier call. */
+  void setFlags(List<String> further) {
+    flags = further;
   }
 
   boolean isExisting() {
@@ -68,11 +75,11 @@ final class Supervisor implements MemberListener {
   private void startIfDown(SimMember member) {
     if (enabled.contains(member) && !member.isUp()) {
       boolean bootstrapsAlone = !isExisting && members.size() == 1;
-      member.start(
-          List.of(
-              SimMembers.initialCluster(members),
-              "--initial-cluster-state=" + (isExisting ? "existing" : "new"),
-              REFILL + "=" + (refilling.contains(member) && !bootstrapsAlone)));
+      List<String> all = new ArrayList<>(flags);
+      all.add(SimMembers.initialCluster(members));
+      all.add("--initial-cluster-state=" + (isExisting ? "existing" : "new"));
+      all.add(REFILL + "=" + (refilling.contains(member) && !bootstrapsAlone));
+      member.start(all);
     }
   }
 

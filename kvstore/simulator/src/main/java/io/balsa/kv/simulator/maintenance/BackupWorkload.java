@@ -125,11 +125,11 @@ public final class BackupWorkload implements Workload {
           @Override
           public void onOpened(MemberProcess process, Engine engine) {
             KvStateMachine state = engine.context().state();
-            expected.check(state, bump);
+            expected.check(state);
             while (state.compactStep()) {
               run.reach("restored in a compaction");
             }
-            expected.check(state, bump);
+            expected.check(state);
           }
         });
     if (random.nextBoolean()) {

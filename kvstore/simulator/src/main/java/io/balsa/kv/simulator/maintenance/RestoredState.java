@@ -33,9 +33,9 @@ final class RestoredState {
     this.backup = backup;
   }
 
-  /** @param bump the number that the restore has added to the revision */
-  void check(KvStateMachine state, long bump) {
-    long saved = state.events().currentRevision() - bump;
+  /** Checks a state whose new history, if it gets one, hasn't begun. */
+  void check(KvStateMachine state) {
+    long saved = state.events().currentRevision();
     run.check(
         backup.revisionMin() <= saved && saved <= history.revision(),
         PROPERTY,
@@ -54,16 +54,12 @@ final class RestoredState {
         .accounts()
         .ifPresent(accounts -> compare("the accounts", Backup.Accounts.of(state), accounts));
     long compacted = state.events().compactedRevision();
-    if (bump > 0) {
-      compare("the compacted revision", compacted, saved + bump);
-    } else {
-      run.check(
-          compacted <= history.compacted(),
-          PROPERTY,
-          "the restore has compacted revision %d",
-          compacted);
-      checkHistory(state, Math.max(1, compacted), saved);
-    }
+    run.check(
+        compacted <= history.compacted(),
+        PROPERTY,
+        "the restore has compacted revision %d",
+        compacted);
+    checkHistory(state, Math.max(1, compacted), saved);
   }
 
   private void checkHistory(KvStateMachine state, long oldest, long newest) {

@@ -69,7 +69,7 @@ final class RocksRestore {
     ByteArrayOutputStream stream = new ByteArrayOutputStream();
     try (KvStateMachine leader = KvStateMachine.open(from, CONFIG);
         Snapshot captured = leader.capture()) {
-      expected.check(leader, 0);
+      expected.check(leader);
       captured.writeTo(new DataOutputStream(stream));
     }
     try (KvStateMachine follower = KvStateMachine.open(to, CONFIG)) {
@@ -78,7 +78,7 @@ final class RocksRestore {
           new DataInputStream(new ByteArrayInputStream(stream.toByteArray())));
       while (follower.compactStep()) {}
       follower.space().reclaimAll();
-      expected.check(follower, 0);
+      expected.check(follower);
     }
   }
 }

@@ -7,6 +7,7 @@ import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.config.StatefulSetApi;
 import io.balsa.kv.server.config.Tuning;
+import io.balsa.kv.server.directory.FileOwner;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.store.HeapStore;
@@ -83,6 +84,11 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
   @Override
   public Disk disk() {
     return disk;
+  }
+
+  @Override
+  public FileOwner owner(List<Path> paths) {
+    return FileOwner.WRITER;
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.store.HeapStore;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.world.SimDisk;
 import io.balsa.raft.testkit.world.SimProcess;
@@ -254,27 +255,50 @@ public final class SimMember {
 
   private CompletableFuture<MemberRestorer.Result> restore(
       boolean standby, List<SimMember> cluster, Optional<Long> bump, Restore restore) {
-    MemberRestorer.Options options =
-        new MemberRestorer.Options(
-            name,
-            SimMembers.peerUrls(cluster),
-            InitialCluster.DEFAULT_TOKEN,
-            peerUrl(),
-            Optional.of(DATA_DIR),
-            Optional.empty(),
-            standby,
-            bump,
-            Optional.empty(),
-            false,
-            (bytes, total) -> {});
     logDir = FILES_DIR.resolve("log");
+    return run((restorer, _) -> restore.run(restorer, options(cluster, standby, bump)));
+  }
+
+  /** Returns the default options of a restore that keeps this machine's directories. */
+  public MemberRestorer.Options options(List<SimMember> cluster) {
+    return options(cluster, false, Optional.empty());
+  }
+
+  private MemberRestorer.Options options(
+      List<SimMember> cluster, boolean standby, Optional<Long> bump) {
+    return new MemberRestorer.Options(
+        name,
+        SimMembers.peerUrls(cluster),
+        InitialCluster.DEFAULT_TOKEN,
+        peerUrl(),
+        Optional.of(DATA_DIR),
+        walDir(),
+        standby,
+        bump,
+        Optional.empty(),
+        false,
+        (bytes, total) -> {});
+  }
+
+  public Optional<Path> walDir() {
+    return Optional.ofNullable(logDir.getParent()).filter(dir -> !dir.equals(FILES_DIR));
+  }
+
+  /** What {@code balsactl} does on a machine. */
+  public interface Tool<T> {
+    T run(MemberRestorer restorer, Disk disk) throws IOException;
+  }
+
+  /** Runs a command in a process of its own. The result fails with its exception, or is cancelled if it is killed. */
+  public <T> CompletableFuture<T> run(Tool<T> command) {
     SimProcess tool = machines.world.newProcess(name);
     SimEnvironment environment = new SimEnvironment(this, tool);
-    CompletableFuture<MemberRestorer.Result> result =
+    CompletableFuture<T> result =
         CompletableFuture.supplyAsync(
             () -> {
               try {
-                return restore.run(new MemberRestorer(environment, environment.tuning()), options);
+                return command.run(
+                    new MemberRestorer(environment, environment.tuning()), environment.disk());
               } catch (IOException e) {
                 throw new CompletionException(e);
               }

@@ -285,7 +285,9 @@ final class SimMemberTest {
     members.forEach(SimMember::crash);
     first.start(List.of("--force-new-cluster"));
     assertThat(world.await(first::isReady, MINUTE)).isTrue();
-    assertThat(revision(first)).isEqualTo(2);
+    assertThat(revision(first)).isGreaterThan(1_000_000_000);
+    assertThat(first.engine().orElseThrow().context().state().keyTotal(Runnable::run))
+        .isCompletedWithValue(1L);
   }
 
   @Test

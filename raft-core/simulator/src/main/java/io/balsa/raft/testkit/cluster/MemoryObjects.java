@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** An object store that never fails. */
-final class MemoryObjects implements ObjectStore {
+public final class MemoryObjects implements ObjectStore {
   private final NavigableMap<String, Bytes> objects = new TreeMap<>();
 
   @Override

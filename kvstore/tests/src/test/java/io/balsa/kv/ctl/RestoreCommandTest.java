@@ -1,0 +1,103 @@
+package io.balsa.kv.ctl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import io.balsa.kv.server.TestClusters;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Trees;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code balsactl restore}, with nothing but the source, the moment and the data directory. The simulator adds power failures. */
+@Timeout(180)
+@Tag("slow")
+final class RestoreCommandTest {
+  @TempDir private Path dir;
+
+  @Test
+  void clusterGoesBackAndOwnsItsArchiveAtOnce() {
+    String archive = dir.resolve("archive").toUri().toString();
+    try (Cluster cluster =
+        TestClusters.start(dir.resolve("c"), 3, "--balsa-backup-url=" + archive)) {
+      ClusterMember first = cluster.member(0);
+      String moment = "--revision=" + put(first, "good");
+      cluster.await(() -> Ctl.run("restore", archive, moment, "--dry-run").exitCode() == 0);
+      long seen = put(first, "mistake");
+      Ctl.expectFailure("is running", "restore", archive, moment, dataDir(first));
+      first.stop();
+
+      JsonObject restored =
+          Ctl.expectSuccess("restore", archive, moment, dataDir(first), "-w=json").json();
+      String token = restored.get("token").getAsString();
+      Ctl.expectFailure("incomplete", "restore", "--join=" + token.substring(1), dataDir(first));
+      for (ClusterMember other : List.of(cluster.member(1), cluster.member(2))) {
+        other.stop();
+        Ctl.expectSuccess("restore", "--join=" + token, dataDir(other));
+        assertThat(Ctl.expectSuccess("restore", "--join=" + token, dataDir(other)).out())
+            .contains("Nothing changed");
+      }
+      cluster.startAll();
+
+      assertThat(get(cluster.member(2))).isEqualTo("good");
+      assertThat(put(cluster.member(1), "later")).isGreaterThan(seen);
+      cluster.await(
+          () -> Ctl.run("backup", "status", "--from=" + archive).out().contains("former"));
+      String former = restored.get("formerData").getAsString();
+      Ctl.expectFailure("the archive has", "restore", former, "--dry-run");
+      assertThat(Ctl.expectSuccess("restore", former, "--dry-run", "--balsa-backup-url=off").err())
+          .contains("after revision " + seen, "intact");
+    }
+  }
+
+  @Test
+  void survivorServesAloneAndEmptyMembersJustStart() {
+    try (Cluster cluster = TestClusters.stopped(dir.resolve("c"), 3)) {
+      ClusterMember survivor = cluster.member(0);
+      survivor.addFlags(List.of("--wal-dir=" + dir.resolve("wal")));
+      cluster.startAll();
+      long seen = put(survivor, "kept");
+      cluster.stopAll();
+      Trees.delete(cluster.member(1).dataDir());
+      Trees.delete(cluster.member(2).dataDir());
+
+      JsonObject restored =
+          Ctl.expectSuccess("restore", survivor.dataDir().toString(), dataDir(survivor), "-w=json")
+              .json();
+      survivor.start();
+      assertThat(get(survivor)).isEqualTo("kept");
+      assertThat(put(survivor, "alone")).isGreaterThan(seen + 1);
+
+      cluster.startAll();
+      assertThat(get(cluster.member(2))).isEqualTo("alone");
+      assertThat(survivor.server().node().status().membership().voters()).hasSize(3);
+      assertThat(
+              Ctl.expectSuccess("restore", restored.get("formerData").getAsString(), "--dry-run")
+                  .err())
+          .contains("after revision " + seen, "intact");
+    }
+  }
+
+  private static String dataDir(ClusterMember member) {
+    return "--data-dir=" + member.dataDir();
+  }
+
+  private static long put(ClusterMember member, String value) {
+    return Ctl.expectSuccess("put", "key", value, "-w=json", "--endpoints=" + member.endpoint())
+        .json()
+        .getAsJsonObject("header")
+        .get("revision")
+        .getAsLong();
+  }
+
+  private static String get(ClusterMember member) {
+    return Ctl.expectSuccess("get", "key", "--print-value-only", "--endpoints=" + member.endpoint())
+        .out()
+        .strip();
+  }
+}
