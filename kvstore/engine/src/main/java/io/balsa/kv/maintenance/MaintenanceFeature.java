@@ -51,7 +51,7 @@ public final class MaintenanceFeature implements Feature {
     this.counting = context.runtime().lane("kv-quota");
     this.measuring = context.runtime().lane("kv-space");
     this.reclaimer = new SpaceReclaimer(context.runtime(), context.state().space(), disk);
-    this.snapshots = new SnapshotStreams(context.runtime(), context.state(), context.members());
+    this.snapshots = new SnapshotStreams(context);
     this.comparisonPause = comparisonPause;
     this.checker = new ConsistencyChecker(context, peers);
     InitialDataCheck.serve(context.runtime(), context.state(), peers);

@@ -12,38 +12,57 @@ import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.PublishedState;
-import io.balsa.raft.spi.RaftRuntime;
+import java.util.concurrent.CompletionException;
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.rpc.CallException;
+import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.RequestRouter;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends snapshots of the applied state to clients. Snapshots have their own threads: a snapshot reads all rows before its first
- * message, and other reads shouldn't wait for this. Thread-safe.
+ * Sends snapshots to clients, with all writes that were acknowledged before the call. Snapshots have their own threads: a snapshot
+ * reads all rows before its first message, and other reads shouldn't wait for this. Thread-safe.
  */
 final class SnapshotStreams implements AutoCloseable {
   private static final int OPEN_MAX = 2;
 
   private final KvStateMachine state;
   private final MemberDirectory members;
+  private final RequestRouter router;
 
   /** One more thread than snapshots, so that a further request is refused at once. */
   private final Scheduler threads;
 
   private final OpenSnapshots snapshots;
 
-  SnapshotStreams(RaftRuntime runtime, KvStateMachine state, MemberDirectory members) {
-    this.threads = Scheduler.ofThreads(runtime, "kv-snapshot", OPEN_MAX + 1);
-    this.snapshots = new OpenSnapshots(OPEN_MAX, runtime::nanoTime, state.space()::removedBytes);
-    this.members = members;
-    this.state = state;
+  SnapshotStreams(MemberContext member) {
+    this.members = member.members();
+    this.state = member.state();
+    this.router = member.router();
+    this.threads = Scheduler.ofThreads(member.runtime(), "kv-snapshot", OPEN_MAX + 1);
+    this.snapshots =
+        new OpenSnapshots(OPEN_MAX, member.runtime()::nanoTime, state.space()::removedBytes);
   }
 
   void send(StreamCall<SnapshotResponse> call) {
-    StreamPump.send(
-        call,
-        threads,
-        CompletableFuture.completedFuture(true),
-        () -> snapshots.open(() -> open(call)),
-        0);
+    StreamPump.send(call, threads, catchUp(), () -> snapshots.open(() -> open(call)), 0);
+  }
+
+  /** A member that lags or is cut off would otherwise send old data, which looks like a good backup and replaces the last one. */
+  private CompletableFuture<Void> catchUp() {
+    return router
+        .readBarrier()
+        .exceptionally(failure -> {
+          if (KvException.unwrap(failure) instanceof KvException kv
+              && kv.error() == KvError.TIMEOUT) {
+            throw new CallException(
+                Code.UNAVAILABLE,
+                "balsa: this member can't confirm with a majority that its data is current. Save the snapshot from another member."
+                    + " If the majority is lost, stop this one and run 'balsactl snapshot export'");
+          }
+          throw new CompletionException(KvException.unwrap(failure));
+        });
   }
 
   /** Ends open snapshots that waste disk space, by the rules of {@link OpenSnapshots#releaseSpace}. */

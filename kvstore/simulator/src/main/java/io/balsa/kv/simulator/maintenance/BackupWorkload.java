@@ -211,16 +211,23 @@ public final class BackupWorkload implements Workload {
     private Optional<Backup.Accounts> accounts = Optional.empty();
 
     void onRequest(SimCall call) {
-      call.member()
-          .engine()
-          .ifPresent(engine -> {
-            revisionMin = engine.context().state().events().currentRevision();
-            applied = engine.context().state().lastApplied();
-          });
+      revisionMin = run.cluster().history().revision();
+      call.member().engine().ifPresent(engine -> applied = engine.context().state().lastApplied());
     }
 
     void onSend(SimCall call) {
       downloads.remove(call);
+      call.member()
+          .engine()
+          .map(engine -> engine.context().state().events().currentRevision())
+          .ifPresent(revision ->
+              run.check(
+                  revision >= revisionMin,
+                  RestoredState.PROPERTY,
+                  "%s saves revision %d, but the cluster had reached %d",
+                  call,
+                  revision,
+                  revisionMin));
       accounts =
           call.member()
               .engine()
