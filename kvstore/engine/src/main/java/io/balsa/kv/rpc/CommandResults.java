@@ -17,10 +17,13 @@ public final class CommandResults {
     };
   }
 
-  /** Returns the error for a command that took effect, but whose response doesn't fit into the memory. */
+  /**
+   * Returns the error for a command that took effect, but whose response doesn't fit into the memory. It doesn't have the code of
+   * the limits, after which clients and proxies assume that nothing has happened.
+   */
   public static CallException responseDropped() {
     return new CallException(
-        Code.RESOURCE_EXHAUSTED,
+        Code.UNKNOWN,
         "etcdserver: the request was applied, but its response doesn't fit into the"
             + " memory of this member; omit prev_kv, or read fewer keys in a transaction that writes");
   }

@@ -21,6 +21,12 @@ final class CallStatusTest {
     assertThat(CallStatus.of(wrapped).code()).isEqualTo(Code.UNAVAILABLE);
   }
 
+  /** Clients and proxies repeat a call after the code of a limit, which is 429 over HTTP. */
+  @Test
+  void appliedWriteWithoutResponseDoesNotLookRefused() {
+    assertThat(CallStatus.of(CommandResults.responseDropped()).code()).isEqualTo(Code.UNKNOWN);
+  }
+
   @Test
   void codesAndTextsMatchEtcd() {
     expect(KvError.EMPTY_KEY, Code.INVALID_ARGUMENT, "etcdserver: key is not provided");
