@@ -117,6 +117,9 @@ public enum Cause {
       "Unless you have restarted members or moved the leader, check their disks, CPUs and network, or raise --election-timeout on all of them."),
 
   // Risks that clients don't notice yet.
+  DATA_KEPT(
+      "A repair of MEMBERS has kept data with writes that the cluster may have lost",
+      "If disks have returned to older copies, restart all clients that watch or cache, and follow 'Rescue writes from the kept folders' in docs/store/replace-member.md. This finding ends when the kept folders are gone."),
   MEMBER_REPAIRED(
       "The data of MEMBERS was damaged, and is replaced by a copy",
       "Check the disk and the memory of MEMBERS, for example with `dmesg` and `smartctl`. The log says what was damaged."),

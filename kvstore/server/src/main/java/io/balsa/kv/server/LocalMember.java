@@ -18,6 +18,7 @@ import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.config.SharedSettings;
 import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.KeptData;
 import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.MembersFile;
@@ -259,7 +260,7 @@ public final class LocalMember {
     surroundings.start(
         runtime,
         resources,
-        environment.processProbe(config),
+        new KeptData(directory, environment.processProbe(config)),
         () ->
             Stream.concat(frontend.certificates().stream(), peers.certificates().stream())
                 .toList());

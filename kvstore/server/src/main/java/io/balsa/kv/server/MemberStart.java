@@ -118,7 +118,6 @@ final class MemberStart {
     if (decision instanceof Adopt adopt) {
       adopt(adopt.right(), directory);
     }
-    directory.warnOfKeptData();
     PeerAddresses addresses = new MemberLocation(config, directory, runtime, peerPort).arrive();
     pod.ifPresent(start -> start.claim(directory));
     return new Prepared(directory, etcd, addresses);

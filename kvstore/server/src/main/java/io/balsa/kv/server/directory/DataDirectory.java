@@ -602,24 +602,23 @@ public final class DataDirectory implements AutoCloseable {
     disk.force(filesIn(dir));
   }
 
-  /** Logs the data that {@link #clear} or a {@link Replacement} has kept, and that the operator hasn't deleted yet. */
-  public void warnOfKeptData() {
+  /** Returns the folders that a {@link Replacement} has set aside, and that the operator hasn't deleted yet. */
+  List<Path> formerData() {
     try {
-      List<Path> kept = repair().listKept(List.of(log(), state(), snapshots()));
-      if (!kept.isEmpty()) {
-        log.warn(
-            "a repair has kept former data in {}. If the cluster lacks writes, rescue them from there; otherwise delete"
-                + " these folders. See 'Rescue writes from the kept folders' in docs/store/replace-member.md",
-            kept);
-      }
-      List<Path> former = Replacement.listFormer(disk, dir);
-      if (!former.isEmpty()) {
-        log.info(
-            "a restore has kept the former data in {}. Delete it when you no longer need it",
-            former);
-      }
+      return Replacement.listFormer(disk, dir);
+    } catch (IOException e) {
+      log.warn("can't look for data that a restore has kept in {}: {}", dir, e.toString());
+      return List.of();
+    }
+  }
+
+  /** Returns the folders that {@link #clear} has kept, and that the operator hasn't deleted yet. */
+  List<Path> keptData() {
+    try {
+      return repair().listKept(List.of(log(), state(), snapshots()));
     } catch (IOException e) {
       log.warn("can't look for data that a repair has kept in {}: {}", dir, e.toString());
+      return List.of();
     }
   }
 

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.admin.Finding;
+import io.balsa.kv.proto.admin.HealthReport;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.raft.testkit.disk.MemoryDisk;
@@ -58,10 +60,25 @@ final class OutvotedMemberTest {
       awaitReady(members);
     }
 
+    assertThat(findings()).contains("data-kept");
     assertThat(filesSetAside().files()).anyMatch(file -> file.endsWith("log/identity"));
     SimMember rescue = machines.create("rescue");
     assertThat(world.join(rescue.restore(filesSetAside(), List.of(rescue))).savedRevision())
         .isEqualTo(2);
+
+    for (Path file : newest.disk().copy().files()) {
+      String[] around = file.toString().split("(?<=\\.kept-1)/", 2);
+      if (around.length == 2) {
+        newest.disk().files().deleteAll(Path.of(around[0]));
+      }
+    }
+    world.sleep(10 * World.SECOND);
+    assertThat(findings()).doesNotContain("data-kept");
+  }
+
+  private List<String> findings() {
+    HealthReport report = world.join(others.getFirst().engine().orElseThrow().health());
+    return report.getFindingsList().stream().map(Finding::getCause).toList();
   }
 
   /** A repair leaves its folders inside {@code state} if that is a mount point. */
