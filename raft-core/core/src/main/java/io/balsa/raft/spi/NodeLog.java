@@ -5,8 +5,6 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.Marker;
-import org.slf4j.MarkerFactory;
 import org.slf4j.helpers.FormattingTuple;
 import org.slf4j.helpers.MessageFormatter;
 import org.slf4j.spi.LocationAwareLogger;
@@ -23,47 +21,33 @@ public final class NodeLog {
     this.names = names;
   }
 
-  /**
-   * Returns the log marker for the warning that a peer keeps refusing this node's configured cluster id. Installers of the store
-   * delete a member's data when they see this warning. The marker is therefore omitted for connections from unknown hosts, and
-   * for refusals that have only just begun, which also occur when restarted containers swap their addresses.
-   */
-  public static Marker clusterIdMismatch() {
-    return MarkerFactory.getMarker("CLUSTER_ID_MISMATCH");
-  }
-
   public void trace(String format, @Nullable Object... arguments) {
     if (logger.isTraceEnabled()) {
-      write(null, LocationAwareLogger.TRACE_INT, logger::trace, format, arguments);
+      write(LocationAwareLogger.TRACE_INT, logger::trace, format, arguments);
     }
   }
 
   public void debug(String format, @Nullable Object... arguments) {
     if (logger.isDebugEnabled()) {
-      write(null, LocationAwareLogger.DEBUG_INT, logger::debug, format, arguments);
+      write(LocationAwareLogger.DEBUG_INT, logger::debug, format, arguments);
     }
   }
 
   public void info(String format, @Nullable Object... arguments) {
     if (logger.isInfoEnabled()) {
-      write(null, LocationAwareLogger.INFO_INT, logger::info, format, arguments);
+      write(LocationAwareLogger.INFO_INT, logger::info, format, arguments);
     }
   }
 
   public void warn(String format, @Nullable Object... arguments) {
-    write(null, LocationAwareLogger.WARN_INT, logger::warn, format, arguments);
-  }
-
-  public void warn(@Nullable Marker marker, String format, @Nullable Object... arguments) {
-    write(marker, LocationAwareLogger.WARN_INT, logger::warn, format, arguments);
+    write(LocationAwareLogger.WARN_INT, logger::warn, format, arguments);
   }
 
   public void error(String format, @Nullable Object... arguments) {
-    write(null, LocationAwareLogger.ERROR_INT, logger::error, format, arguments);
+    write(LocationAwareLogger.ERROR_INT, logger::error, format, arguments);
   }
 
   private void write(
-      @Nullable Marker marker,
       int level,
       BiConsumer<String, Throwable> withoutCaller,
       String format,
@@ -71,7 +55,7 @@ public final class NodeLog {
     FormattingTuple line = MessageFormatter.arrayFormat(format, arguments);
     String text = names.inText(line.getMessage());
     if (logger instanceof LocationAwareLogger located) {
-      located.log(marker, NodeLog.class.getName(), level, text, null, line.getThrowable());
+      located.log(null, NodeLog.class.getName(), level, text, null, line.getThrowable());
     } else {
       withoutCaller.accept(text, line.getThrowable());
     }

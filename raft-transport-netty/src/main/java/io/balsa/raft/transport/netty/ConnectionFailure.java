@@ -1,6 +1,5 @@
 package io.balsa.raft.transport.netty;
 
-import io.balsa.raft.spi.NodeLog;
 import io.balsa.raft.transport.netty.LinkStatus.Failure;
 import io.balsa.raft.transport.netty.tls.TlsFailures;
 import io.netty.channel.ConnectTimeoutException;
@@ -14,18 +13,15 @@ import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.util.Locale;
 import javax.net.ssl.SSLException;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Marker;
 
 /**
  * Why a connection to a peer couldn't be opened.
  *
  * @param hint tells an operator what to do if the problem persists
  * @param patience the time after which the problem is unusual in a healthy cluster
- * @param marker for the warning after that time
  */
 record ConnectionFailure(
-    Failure kind, String text, String hint, Duration patience, @Nullable Marker marker) {
+    Failure kind, String text, String hint, Duration patience) {
 
   /** Creates the failure of a TCP connection or of a DNS lookup. */
   static ConnectionFailure ofConnect(Throwable cause) {
@@ -34,7 +30,7 @@ record ConnectionFailure(
             ? "Start its process, or correct its address"
             : "Check its host, its address, and the firewalls";
     return new ConnectionFailure(
-        kindOfConnect(cause), describe(cause), hint, RepeatedProblem.RESTART, null);
+        kindOfConnect(cause), describe(cause), hint, RepeatedProblem.RESTART);
   }
 
   private static Failure kindOfConnect(Throwable cause) {
@@ -71,16 +67,13 @@ record ConnectionFailure(
             : Failure.REJECTED,
         "refused by the peer: " + refusal.text(),
         hint,
-        refusal.patience(),
-        refusal.reason() == HandshakeRefusal.Reason.WRONG_CLUSTER
-            ? NodeLog.clusterIdMismatch()
-            : null);
+        refusal.patience());
   }
 
   /** Creates the failure of a handshake that ended without an answer. */
   static ConnectionFailure ofHandshake(Failure kind, String text) {
     return new ConnectionFailure(
-        kind, text, "Its log contains the reason", RepeatedProblem.RESTART, null);
+        kind, text, "Its log contains the reason", RepeatedProblem.RESTART);
   }
 
   /** Returns whether the failure, unlike a timeout, proves that no process listens at the address. */

@@ -93,7 +93,6 @@ final class PeerConnectionLog {
     } else if (level == Level.WARN && isMember) {
       long seconds = problem(at).seconds();
       log.warn(
-          failure.marker(),
           "{}: peer {} at {} {}: {}. {}",
           self,
           peer,

@@ -75,18 +75,6 @@ final class HandshakeTest {
         "cluster ID mismatch: 1 instead of ba15a");
   }
 
-  /**
-   * Installers delete a member's data when they see the marker. A directory from another bootstrap must not cause that, because
-   * it may hold the only copy of acknowledged writes.
-   */
-  @Test
-  void onlyWrongClusterIdIsMarkedForInstallers() {
-    assertThat(HandshakeRefusal.Reason.values())
-        .filteredOn(reason ->
-            ConnectionFailure.ofRefusal(new HandshakeRefusal(reason, "")).marker() != null)
-        .containsExactly(HandshakeRefusal.Reason.WRONG_CLUSTER);
-  }
-
   @Test
   void directoryOfAnotherClusterIsRefusedWithBothIds() throws Exception {
     heard.setIdentity(new HostIdentity(0xA1, 1));

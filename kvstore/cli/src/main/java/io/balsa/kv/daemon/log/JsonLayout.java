@@ -8,7 +8,6 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonObject;
 import io.balsa.kv.model.UserText;
-import io.balsa.raft.spi.NodeLog;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
@@ -35,8 +34,6 @@ final class JsonLayout extends LayoutBase<ILoggingEvent> {
     if (failure != null) {
       line.addProperty("error", failure.getClassName() + ": " + failure.getMessage());
       line.addProperty("stacktrace", ThrowableProxyUtil.asString(failure));
-    } else if (has(event, NodeLog.clusterIdMismatch())) {
-      line.addProperty("error", "cluster ID mismatch");
     }
     return UserText.json(gson.toJson(line)) + "\n";
   }

@@ -13,7 +13,6 @@ import com.google.gson.JsonParser;
 import io.balsa.kv.daemon.discovery.DiscoveryFlags;
 import io.balsa.kv.daemon.log.LogSettings.Format;
 import io.balsa.kv.daemon.log.LogSettings.Rotation;
-import io.balsa.raft.spi.NodeLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -82,20 +81,18 @@ final class LogSetupTest {
   }
 
   /**
-   * Only a marked line may get etcd's error "cluster ID mismatch", after which Bitnami's image deletes the member's data; see
-   * InstallersTest.
+   * Bitnami's image deletes the member's data after etcd's error "cluster ID mismatch". But the peer may be the one that is
+   * empty, and this member may have the last copy.
    */
   @Test
-  void onlyMarkedLineIsClusterIdMismatch() throws Exception {
+  void otherClusterIsNotLoggedWithTheErrorOfEtcd() throws Exception {
     configure(Format.JSON, Optional.empty());
-    log.warn(NodeLog.clusterIdMismatch(), "lasting");
-    log.warn("of a stranger: cluster ID mismatch: 1 instead of 2");
+    log.warn("refused by the peer: cluster ID mismatch: 1 instead of 2");
+    log.warn("refused", new IOException("cluster ID mismatch"));
     context.stop();
     assertThat(Files.readAllLines(file))
-        .filteredOn(line -> line.contains("\"error\":\"cluster ID mismatch\""))
-        .singleElement()
-        .asString()
-        .contains("lasting");
+        .hasSize(2)
+        .noneMatch(line -> line.contains("\"error\":\"cluster ID mismatch\""));
   }
 
   @Test
