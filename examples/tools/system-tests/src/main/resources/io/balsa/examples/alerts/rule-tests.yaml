@@ -39,3 +39,23 @@ tests:
         eval_time: 3m
         exp_samples:
           - {labels: '{member="a"}', value: 1}
+
+  - name: a job of any name raises the alerts, and other programs in it raise none
+    interval: 1m
+    input_series:
+      - {series: 'up{job="etcd", instance="a"}', values: 1+0x6}
+      - {series: 'balsa_health_severity{job="etcd", instance="a"}', values: 2+0x6}
+      - {series: 'balsa_health_finding{job="etcd", instance="a", severity="critical", cause="disk-full", member="a"}', values: 1+0x6}
+      - {series: 'balsa_health_finding{job="etcd", instance="a", severity="warning", cause="disk-slow", member="a"}', values: 1+0x6}
+      - {series: 'up{job="pods", instance="member"}', values: 1 0+0x5}
+      - {series: 'balsa_health_severity{job="pods", instance="member"}', values: 0 stale}
+      - {series: 'up{job="pods", instance="other"}', values: 1+0x6}
+      - {series: 'up{job="node", instance="a"}', values: 0+0x6}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="BalsaCritical", job="etcd"}', value: 1}
+          - {labels: '{alertname="BalsaWarning", job="etcd"}', value: 1}
+          - {labels: '{alertname="BalsaMemberNotScraped", job="pods"}', value: 1}
+          - {labels: '{alertname="BalsaClusterNotScraped", job="pods"}', value: 1}
