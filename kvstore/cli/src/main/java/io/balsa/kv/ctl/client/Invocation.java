@@ -4,10 +4,8 @@ import io.balsa.kv.backup.BackupConfig;
 import io.balsa.kv.daemon.ProgramSettings;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.server.config.Flags;
-import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Deque;
@@ -108,24 +106,11 @@ public final class Invocation implements AutoCloseable {
     return dir;
   }
 
-  /** Creates a private directory that is deleted when the command ends, also by Ctrl-C or SIGTERM. */
+  /** Creates a {@link ScratchDirectory} that is deleted when the command ends. */
   public Path scratchDirectory(Path parent) throws IOException {
-    Path dir = Files.createTempDirectory(parent, "balsactl-");
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(dir), "cleanup"));
-    atEnd(() -> delete(dir));
-    return dir;
-  }
-
-  private static synchronized void delete(Path dir) {
-    try {
-      if (Files.exists(dir)) {
-        // Rename the directory first, so that a database that is still open can't add files during
-        // the deletion.
-        Disk.ofSystem().deleteAll(Files.move(dir, Path.of(dir + ".deleted")));
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException("can't delete the temporary directory " + dir, e);
-    }
+    ScratchDirectory dir = ScratchDirectory.create(parent);
+    atEnd(dir::close);
+    return dir.path();
   }
 
   @Override

@@ -20,7 +20,7 @@ import io.balsa.kv.state.rows.Alarm;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.nio.file.Files;
+import io.balsa.kv.ctl.client.ScratchDirectory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -134,8 +134,8 @@ final class SourceCluster extends ClusterCalls {
 
   /** Returns the users with their password hashes, which only a snapshot contains. */
   FollowedAuth downloadAuth() throws IOException {
-    Path file = Files.createTempFile(invocation.temporaryDirectory(), "balsactl-", ".db");
-    try {
+    try (ScratchDirectory scratch = ScratchDirectory.create(invocation.temporaryDirectory())) {
+      Path file = scratch.path().resolve("snapshot.db");
       try (SnapshotDownload download = SnapshotDownload.to(file)) {
         Iterator<SnapshotResponse> chunks =
             member().maintenance().snapshot(SnapshotRequest.getDefaultInstance());
@@ -147,8 +147,6 @@ final class SourceCluster extends ClusterCalls {
       try (BboltFile database = BboltFile.open(file)) {
         return new EtcdDatabase(database).readAuth().toFollowed();
       }
-    } finally {
-      Files.deleteIfExists(file);
     }
   }
 }
