@@ -68,7 +68,9 @@ record ProcessRules(Views views, Findings findings) {
   private void checkHistory(View member, ProcessObservation process) {
     if (process.getKeepsFormerData()) {
       findings.add(
-          Cause.DATA_KEPT, member, "its folders *.kept-N exist, and it has logged their paths at its start");
+          Cause.DATA_KEPT,
+          member,
+          "its folders *.kept-N exist, and it has logged their paths at its start");
     }
     long repairAge = member.observed().getUnixMs() - process.getRepairedUnixMs();
     if (process.getRepairedUnixMs() > 0 && repairAge < REPAIR_SHOWN.toMillis()) {

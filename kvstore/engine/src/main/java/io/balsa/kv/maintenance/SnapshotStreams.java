@@ -1,24 +1,24 @@
 package io.balsa.kv.maintenance;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.api.KvException;
 import io.balsa.kv.call.Call;
 import io.balsa.kv.call.StreamCall;
 import io.balsa.kv.call.StreamPump;
 import io.balsa.kv.etcd.EtcdExport;
 import io.balsa.kv.etcd.bbolt.BboltEncoder;
 import io.balsa.kv.proto.SnapshotResponse;
+import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.MemberDirectory;
+import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.PublishedState;
-import java.util.concurrent.CompletionException;
-import io.balsa.kv.api.KvError.Code;
-import io.balsa.kv.api.KvException;
-import io.balsa.kv.rpc.CallException;
-import io.balsa.kv.request.MemberContext;
-import io.balsa.kv.request.RequestRouter;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 
 /**
  * Sends snapshots to clients, with all writes that were acknowledged before the call. Snapshots have their own threads: a snapshot

@@ -20,8 +20,7 @@ import javax.net.ssl.SSLException;
  * @param hint tells an operator what to do if the problem persists
  * @param patience the time after which the problem is unusual in a healthy cluster
  */
-record ConnectionFailure(
-    Failure kind, String text, String hint, Duration patience) {
+record ConnectionFailure(Failure kind, String text, String hint, Duration patience) {
 
   /** Creates the failure of a TCP connection or of a DNS lookup. */
   static ConnectionFailure ofConnect(Throwable cause) {
