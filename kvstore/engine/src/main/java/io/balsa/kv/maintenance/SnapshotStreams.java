@@ -56,8 +56,9 @@ final class SnapshotStreams implements AutoCloseable {
         .exceptionally(failure -> {
           if (KvException.unwrap(failure) instanceof KvException kv
               && kv.error() == KvError.TIMEOUT) {
+            // After UNAVAILABLE, etcdctl would repeat the call forever, and show nothing.
             throw new CallException(
-                Code.UNAVAILABLE,
+                Code.FAILED_PRECONDITION,
                 "balsa: this member can't confirm with a majority that its data is current. Save the snapshot from another member."
                     + " If the majority is lost, stop this one and run 'balsactl snapshot export'");
           }
