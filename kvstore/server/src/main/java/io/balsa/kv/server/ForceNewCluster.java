@@ -146,8 +146,8 @@ final class ForceNewCluster {
   private static StartupException noMajority(Duration wait) {
     return new StartupException(
         ("--force-new-cluster was ignored, because an earlier start already used it, and this member found no majority within %d s."
-                + " Remove the flag and start again. If the other members are lost permanently, then stop this member and start it"
-                + " with the flag once more")
+                + " Remove the flag and start again. The others may still serve, or have later writes: ask them with 'balsactl doctor'."
+                + " Only if you have seen that their data is lost, then stop this member and start it with the flag once more")
             .formatted(wait.toSeconds()));
   }
 

@@ -54,6 +54,8 @@ final class StatusQuery implements AutoCloseable {
     /** A member that is still starting may know only a part of its cluster's id, or none. */
     private boolean isForeignTo(Answer other) {
       return HostIdentity.areForeign(status.getRaftClusterId(), other.status.getRaftClusterId())
+          // A member of an earlier release reports no Raft cluster.
+          || EndpointRules.isDisplaced(status) != EndpointRules.isDisplaced(other.status)
           || (knowsCluster() && other.knowsCluster()
               ? cluster() != other.cluster()
               : HostIdentity.areForeign(

@@ -21,10 +21,10 @@ public final class CarelessStoreSeeds extends WorldRunner {
   public static void makeMistakes(StoreRun run) {
     if (run.enables("restores", 25)) {
       new Restores(run).run();
+    } else if (run.enables("emptied", 33)) {
+      new EmptiedMembers(run).run();
     } else if (run.random().nextInt(4) == 0) {
       new Relocations(run).run();
-    } else if (run.random().nextInt(3) == 0) {
-      new EmptiedMembers(run).run();
     } else {
       new DataLosses(run).run();
     }
