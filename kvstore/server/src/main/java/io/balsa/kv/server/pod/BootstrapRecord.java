@@ -68,8 +68,8 @@ final class BootstrapRecord {
 
   /** Explains why a pod without data doesn't start the recorded cluster again. */
   String describeLoss(long recorded) {
-    return ("the ConfigMap %1$s records cluster %2$s, but no majority of its members responds. Check the other pods and their volumes. If"
-            + " the data is lost, restore a backup. To begin with an empty store instead, delete all volume claims and pods, and then the ConfigMap %1$s")
+    return ("the ConfigMap %1$s records cluster %2$s, but no majority of its members responds. Check the other pods and their volumes, and keep"
+            + " all claims: a silent pod may have the only copy. Only if you have seen that the data is lost, restore a backup")
         .formatted(name, Long.toHexString(recorded));
   }
 }
