@@ -5,8 +5,8 @@
 #
 # usage: examples/tools/system-tests/chart.sh life|runbooks IMAGE.tar
 #
-#   life       scales and rolls back the chart, loses its volumes, and forces a new cluster
-#   runbooks   runs the commands of docs/store/helm*.md
+#   life       scales and rolls back the chart, loses its volumes, and restores a survivor and the archive
+#   runbooks   runs the commands of docs/store/helm.md
 set -Eeuo pipefail
 root=$(cd "$(dirname "$0")/../../.." && pwd -P)
 chart=$root/kvstore/packaging/helm/balsa
@@ -89,6 +89,13 @@ release() { helm upgrade --install --reuse-values balsa "$chart" --set "$1"; }
 
 apply() { helm template balsa "$chart" --set "$1" | kubectl apply --filename=-; }
 
+mark_lost() { kubectl patch configmap balsa-bootstrap --patch '{"data": {"cluster-id": "lost"}}'; }
+
+has_policy() { kubectl get networkpolicy balsa-peer-port; }
+
+# has_former_data ORDINAL
+has_former_data() { kubectl exec "balsa-$1" -- sh -c 'ls "$ETCD_DATA_DIR"/former-*/member/balsa/identity'; }
+
 lose_volumes() {
   kubectl delete --wait=false "${@/#/pvc/data-}"
   kubectl delete --timeout=3m "${@/#/pod/}"
@@ -119,7 +126,7 @@ is_archived() { kubectl exec balsa-0 -- balsactl backup restore --dry-run --revi
 # runbook NAME [SED-SCRIPT]
 runbook() {
   local commands
-  commands=$(example 'helm*.md' "$@")
+  commands=$(example helm.md "$@")
   eval "$commands"
 }
 
@@ -139,6 +146,12 @@ scaling() {
   step "install one member"
   release "replicas=1,$backup"
   expect 1
+
+  step "the chart's network policy gives way to another that selects the members"
+  has_policy
+  kubectl create --filename=- <<<'{"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "deny"}, "spec": {}}'
+  if helm upgrade --reuse-values --dry-run=server balsa "$chart" | grep 'kind: NetworkPolicy'; then fail "the chart cancels a stricter policy"; fi
+  kubectl delete networkpolicy deny
 
   step "grow to three, with a new setting, and to five"
   release replicas=3,settings.ETCD_MAX_TXN_OPS=200
@@ -174,23 +187,22 @@ scaling() {
 
 losses() {
   step "lose two volumes, and roll back during the recovery: no store starts"
-  # The others must commit nothing after balsa-2 has stopped: a member that is behind the archive refuses to be forced.
+  # The others must commit nothing after balsa-2 has stopped: a member that is behind the archive refuses to be restored.
   await lead 2
   partition on
-  runbook stop
+  runbook compare 2>&1 | grep "(term [0-9]*, index"
+  release replicas=0
   await has_pods 0
   partition off
-  runbook mark-lost
+  mark_lost
   kubectl delete pvc data-balsa-{0,1}
   helm rollback balsa
   for n in 0 2; do await grep "says that the cluster is lost" balsa-$n.log; done
 
-  step "force a new cluster from the last volume"
-  runbook force
-  kubectl delete pods --all
-  await ctl 2 endpoint health
-  runbook unforce
+  step "restore the last volume"
+  source=balsa-2 runbook restore
   expect 3
+  has_former_data 2
 
   step "lose all volumes, and install again: no store starts"
   await is_archived
@@ -204,7 +216,7 @@ losses() {
   step "restore the archive, with TLS and helm template"
   kubectl delete statefulset balsa
   await has_pods 0
-  runbook mark-lost
+  mark_lost
   scheme=https
   apply "tls.enabled=true,$backup,backup.restore=latest"
   expect 3
@@ -223,7 +235,7 @@ losses() {
 }
 
 runbooks() {
-  local good saved
+  local good saved cluster n
 
   step "install"
   runbook install "s/--set /&$backup,/"
@@ -263,28 +275,33 @@ runbooks() {
   lose_volumes balsa-{0,1,2}
   runbook toolbox
   runbook dry-run
-  if moment=--revision=999999 runbook restore; then fail "restored a revision that the archive lacks"; fi
-  helm status balsa
-  kubectl get pvc data-balsa-0
-  runbook restore
+  source=latest runbook restore
   expect 3
   runbook clear
   expect 3
   kubectl rollout status deployment/balsa-toolbox
   kubectl exec deployment/balsa-toolbox -- balsactl get /jobs/1 | grep queued
 
-  step "a second restore onto the kept volumes is refused"
-  runbook restore '1d; s/kubectl delete pvc.*/await has_pods 0/'
-  await grep "has data that this pod hasn't restored" balsa-0.log
+  step "a failed restore leaves the old cluster intact"
+  cluster=$(api configmaps/balsa-bootstrap | jq -r '.data["cluster-id"]')
+  source=--revision=999999 runbook restore
+  await grep '^balsactl: ' balsa-0.log
+  release backup.restore=
+  kubectl delete pods --selector app.kubernetes.io/name=balsa
+  await grep "set cluster-id to $cluster" balsa-0.log
+  kubectl patch configmap balsa-bootstrap --patch "{\"data\": {\"cluster-id\": \"$cluster\"}}"
+  expect 3
 
-  step "restore the snapshot from before the upgrade, without an archive and after an interrupted upload"
-  runbook restore '1d; s/restore=.*/restore=snapshot,backup.existingClaim=,backup.keySecret=,toolbox.enabled=false/'
+  step "restore the snapshot from before the upgrade onto the kept volumes, without an archive and after an interrupted upload"
+  source=snapshot,backup.existingClaim=,backup.keySecret=,toolbox.enabled=false runbook restore
   head -c -100 backup.db >part.db
   runbook upload s/backup.db/part.db/
   await awk '/^waiting for the snapshot/ { n++ } END { exit n < 2 }' balsa-0.log
   runbook upload
   writes=$saved
   expect 3
+  for n in 0 1 2; do has_former_data $n; done
+  runbook delete-former
 
   step "purge: the next installation is empty"
   runbook purge

@@ -40,6 +40,10 @@ tls:
     issuer: ""
     issuerKind: Issuer
 
+# Adds a NetworkPolicy that admits only the members to the peer port, and everyone to the other ports. "helm install" and "helm upgrade" omit it
+# if another policy already selects the members. With "helm template", set false in that case.
+networkPolicy: true
+
 # The continuous archive: see docs/store/backup-setup.md. Without "url" or "existingClaim", the cluster has no backup.
 backup:
   # For example s3://bucket/balsa?region=eu-west-1
@@ -51,9 +55,9 @@ backup:
   credentialsSecret: ""
   # A secret whose key "key" encrypts the archive. Keep a copy outside this cluster.
   keySecret: ""
-  # Starts a new cluster from the archive: "latest", or options of "balsactl backup restore", such as --time=2026-03-01T14:30:00Z.
-  # With "snapshot", the first pod waits for you to upload a snapshot file instead.
-  # Needs empty volumes, and "cluster-id: lost" in the ConfigMap RELEASE-bootstrap. Remove the value when the members are ready.
+  # Replaces the cluster: see docs/store/helm.md#restoring. The source is the archive ("latest", or options of "balsactl restore", such as
+  # --time=2026-03-01T14:30:00Z), the data of a pod (its name), or a file that you upload to the first pod ("snapshot").
+  # An existing cluster needs "cluster-id: lost" in the ConfigMap RELEASE-bootstrap. Remove the value when the members are ready.
   restore: ""
 
 # A pod without a member for running balsactl, with its own memory and scratch space. It also runs while the members can't.

@@ -1,5 +1,38 @@
 # Rendered from kvstore/packaging/helm/balsa by render.sh. Change it with patches in your own kustomization.
 ---
+# Only the members reach the peer port, where a caller can read and change all data.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: balsa-peer-port
+  labels:
+    app.kubernetes.io/name: balsa
+    app.kubernetes.io/instance: balsa
+    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: balsa
+      app.kubernetes.io/instance: balsa
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: balsa
+              app.kubernetes.io/instance: balsa
+      ports:
+        - port: 2380
+    # All other ports stay open, also those of sidecars. A network plugin without ranges reads only the first port of each.
+    # If your own policies limit who reaches these pods, omit this one: policies add up, so it would admit everyone again.
+    - ports:
+        - port: 1
+          endPort: 2378
+        - port: 2379
+        - port: 2381
+          endPort: 65535
+
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -233,6 +266,9 @@ spec:
             # The addresses of pods change, so a certificate can't contain them.
             - name: ETCD_PEER_SKIP_CLIENT_SAN_VERIFICATION
               value: "true"
+            # The CA may also sign certificates for clients, and for the members of other releases.
+            - name: ETCD_PEER_CERT_ALLOWED_HOSTNAME
+              value: $(POD_NAME).balsa-peers.$(POD_NAMESPACE).svc
             - name: ETCDCTL_ENDPOINTS
               value: https://$(POD_NAME).balsa-peers.$(POD_NAMESPACE).svc:2379
             - name: ETCDCTL_CACERT

@@ -1,40 +1,58 @@
-# The first pod restores the archive or a snapshot if the bootstrap record names no cluster. The other pods join it as usual.
+# One pod restores if the bootstrap record names no cluster. The others join it, and only then set their own data aside.
 
-# With a random token, each restore has a cluster id of its own, so the record accepts only one.
+record="the ConfigMap $ETCD_BALSA_STATEFUL_SET-bootstrap"
+# In /tmp, which outlives a restart of the container, but not the pod. So only a new pod restores, which has the latest backup.restore.
+decided=.restore-decided
+
+# restore backup|snapshot ARGUMENT...: makes this pod the only member of a cluster with a random id, of which the record accepts one.
 restore() {
-  touch /tmp/.restoring # Outlives a restart of the container, but not the pod, so it can't vouch for a later restore.
+  kind=$1
+  shift
+  case " $* " in
+    *" --standby"*) # Needs an empty volume.
+      set -- "$kind" restore "$@" --initial-cluster-token="$(cat /proc/sys/kernel/random/uuid)" ;;
+    *) set -- restore "$@" ;;
+  esac
   balsactl "$@" --name="$ETCD_NAME" --data-dir="$ETCD_DATA_DIR" \
-    --initial-advertise-peer-urls="$ETCD_INITIAL_ADVERTISE_PEER_URLS" --initial-cluster-token="$(cat /proc/sys/kernel/random/uuid)"
+    --initial-advertise-peer-urls="$ETCD_INITIAL_ADVERTISE_PEER_URLS" --initial-cluster="$ETCD_NAME=$ETCD_INITIAL_ADVERTISE_PEER_URLS"
 }
 
 # Doesn't exit after a failure, because only a running container can receive another file.
-restore_snapshot() {
+restore_upload() {
   trap 'exit 1' TERM
   until
     echo "waiting for the snapshot /tmp/restore.db. Upload it under another name, and then rename it" >&2
     until mv /tmp/restore.db /tmp/received.db 2>/dev/null; do sleep 1; done
-    restore snapshot restore /tmp/received.db "$@"
+    restore snapshot /tmp/received.db "$@"
   do rm /tmp/received.db; done
   rm /tmp/received.db
 }
 
-[ "$RECORDED_CLUSTER" != lost ] || RECORDED_CLUSTER=
-if [ "$ETCD_NAME" = "$ETCD_BALSA_STATEFUL_SET-0" ]; then
-  if [ ! -d "$ETCD_DATA_DIR/member/balsa" ]; then
-    if [ -n "$RECORDED_CLUSTER" ]; then
-      echo "not restoring, because the ConfigMap $ETCD_BALSA_STATEFUL_SET-bootstrap records cluster $RECORDED_CLUSTER instead of 'lost'" >&2
-    elif [ "${RESTORE_OPTIONS%% *}" = snapshot ]; then
-      restore_snapshot ${RESTORE_OPTIONS#snapshot}
-    else
-      restore backup restore ${RESTORE_OPTIONS#latest}
-    fi
-  elif [ -n "$RECORDED_CLUSTER" ]; then # A rollback can bring the value back, and must not stop the cluster.
-    echo "not restoring, because $ETCD_NAME has data and cluster $RECORDED_CLUSTER is recorded. Remove backup.restore" >&2
-  elif [ ! -e /tmp/.restoring ]; then
-    echo "$ETCD_NAME has data that this pod hasn't restored. To keep the data, remove backup.restore." \
-      "To restore, uninstall the chart, and delete the volume claims" >&2
+set -f
+set -- $RESTORE_OPTIONS
+case $1 in
+  "$ETCD_BALSA_STATEFUL_SET"-[0-9]*) pod=${1%%/*} ;;
+  *) pod=$ETCD_BALSA_STATEFUL_SET-0 ;;
+esac
+[ "$RECORDED_CLUSTER" != none ] || RECORDED_CLUSTER=
+
+if [ "$ETCD_NAME" = "$pod" ] && [ ! -e $decided ]; then
+  if [ -n "$RECORDED_CLUSTER" ] && [ "$RECORDED_CLUSTER" != lost ]; then # A rollback can bring the value back, and must not stop the cluster.
+    echo "not restoring, because $record records cluster $RECORDED_CLUSTER." \
+      "Remove backup.restore, or set cluster-id to 'lost' and then delete the pods" >&2
+  elif [ -z "$RECORDED_CLUSTER" ] && [ -d "$ETCD_DATA_DIR/member" ]; then
+    echo "$ETCD_NAME has data, but no cluster is recorded. To keep the data, remove backup.restore." \
+      "To replace it, create $record with the cluster-id 'lost'" >&2
     exit 1
+  else
+    case $1 in
+      "$pod"*) source=$ETCD_DATA_DIR${1#"$pod"}; shift; restore snapshot "$source" "$@" ;;
+      snapshot) shift; restore_upload "$@" ;;
+      latest) shift; restore backup "$@" ;;
+      *) restore backup "$@" ;;
+    esac
   fi
+  touch $decided
 fi
 # Never an empty cluster, even if the record is deleted while this pod waits.
 ETCD_INITIAL_CLUSTER_STATE=existing exec balsa

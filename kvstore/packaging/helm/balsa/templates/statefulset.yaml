@@ -4,8 +4,8 @@
 {{- if and .Values.backup.url .Values.backup.existingClaim }}
 {{- fail "set either backup.url or backup.existingClaim" }}
 {{- end }}
-{{- if and .Values.backup.restore (not (or (hasPrefix "snapshot" (toString .Values.backup.restore)) .Values.backup.url .Values.backup.existingClaim)) }}
-{{- fail "backup.restore needs backup.url or backup.existingClaim, unless it is 'snapshot'" }}
+{{- if and .Values.backup.restore (not (or (regexMatch (printf "^(snapshot|%s-[0-9])" (include "balsa.name" .)) (toString .Values.backup.restore)) .Values.backup.url .Values.backup.existingClaim)) }}
+{{- fail "backup.restore needs backup.url or backup.existingClaim, unless it is 'snapshot' or the name of a pod" }}
 {{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -132,10 +132,10 @@ spec:
             # The addresses of pods change, so a certificate can't contain them.
             - name: ETCD_PEER_SKIP_CLIENT_SAN_VERIFICATION
               value: "true"
-            {{- if .Values.tls.certManager.issuer }}
-            # The issuer also signs certificates for clients, which must not take part in the cluster.
-            - name: ETCD_PEER_CERT_ALLOWED_CN
-              value: {{ include "balsa.name" . }}-peer
+            {{- if not (or (hasKey .Values.settings "ETCD_PEER_CERT_ALLOWED_CN") (hasKey .Values.settings "ETCD_PEER_CERT_ALLOWED_HOSTNAME")) }}
+            # The CA may also sign certificates for clients, and for the members of other releases.
+            - name: ETCD_PEER_CERT_ALLOWED_HOSTNAME
+              value: {{ include "balsa.host" . }}
             {{- end }}
             {{- end }}
             {{- if or .Values.backup.url .Values.backup.existingClaim }}

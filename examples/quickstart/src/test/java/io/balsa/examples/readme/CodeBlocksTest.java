@@ -37,7 +37,7 @@ class CodeBlocksTest {
       List.of(
           new Runner("docs/(store|reference)/.*", RIGS + "guides-store.sh", "[ /]PAGE NAME"),
           new Runner("docs/library/.*", RIGS + "guides-library.sh", " PAGE NAME"),
-          new Runner("docs/store/helm.*", RIGS + "chart.sh", "runbook NAME"),
+          new Runner("docs/store/helm.md", RIGS + "chart.sh", "runbook NAME"),
           new Runner(
               "docs/store/(debian|replace-member).md", RIGS + "debian.sh", "runbook (\\S+ )?NAME"),
           new Runner(

@@ -1,5 +1,8 @@
 package io.balsa.kv.daemon;
 
+import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.toSet;
+
 import com.google.common.net.HostAndPort;
 import com.google.gson.Gson;
 import com.google.gson.JsonElement;
@@ -23,8 +26,10 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
@@ -37,6 +42,12 @@ final class KubernetesApi implements StatefulSetApi {
   private static final String CONFIG_MAPS = "/api/v1/namespaces/%s/configmaps";
   private static final String KEY = "cluster-id";
   private static final String LOST = "lost";
+  private static final String UNFOUNDED = "none";
+  private static final String EMPTY_PODS = "empty-pods";
+
+  /** Repeats the id, so that it says nothing about another id that an operator enters. */
+  private static final String REPLACEMENT = "restored-id";
+
   private static final int TIMEOUT_MILLIS = 5_000;
   private static final int RESPONSE_BYTES_MAX = 1 << 20;
 
@@ -89,20 +100,47 @@ final class KubernetesApi implements StatefulSetApi {
     if (record.status() == HttpURLConnection.HTTP_NOT_FOUND) {
       return Optional.empty();
     }
-    String id =
-        record
-            .field("data", KEY)
-            .filter(text -> text.equals(LOST) || text.matches("[0-9a-f]{1,16}"))
-            .orElseThrow(() ->
-                new StartupException(
-                    "%s in the ConfigMap %s must be a cluster's id or '%s'"
-                        .formatted(KEY, name, LOST)));
     return Optional.of(
         new Recorded(
-            id.equals(LOST) ? Optional.empty() : Optional.of(Long.parseUnsignedLong(id, 16)),
+            decode(record, name),
             record
                 .field("metadata", "resourceVersion")
                 .orElseThrow(() -> new IOException("the ConfigMap " + name + " has no version"))));
+  }
+
+  private static Content decode(Response record, String name) throws IOException {
+    String id = record.field("data", KEY).orElse("");
+    if (id.equals(LOST)) {
+      return new Lost();
+    } else if (id.equals(UNFOUNDED)) {
+      List<String> listed = List.of(record.field("data", EMPTY_PODS).orElse("").split(","));
+      return new Unfounded(
+          listed.stream()
+              .filter(pod -> pod.matches("[0-9]"))
+              .map(Integer::valueOf)
+              .collect(toSet()));
+    } else if (id.matches("[0-9a-f]{1,16}")) {
+      return new Cluster(
+          Long.parseUnsignedLong(id, 16), record.field("data", REPLACEMENT).orElse("").equals(id));
+    }
+    throw new StartupException(
+        "%s in the ConfigMap %s must be a cluster's id or '%s'".formatted(KEY, name, LOST));
+  }
+
+  private static Map<String, String> encode(Content content) {
+    return switch (content) {
+      case Lost _ -> Map.of(KEY, LOST);
+      case Unfounded(Set<Integer> pods) ->
+          Map.of(
+              KEY,
+              UNFOUNDED,
+              EMPTY_PODS,
+              pods.stream().sorted().map(String::valueOf).collect(joining(",")));
+      case Cluster(long id, boolean isReplacement) ->
+          isReplacement
+              ? Map.of(KEY, Long.toHexString(id), REPLACEMENT, Long.toHexString(id))
+              : Map.of(KEY, Long.toHexString(id));
+    };
   }
 
   /**
@@ -110,13 +148,13 @@ final class KubernetesApi implements StatefulSetApi {
    * release.
    */
   @Override
-  public void writeRecord(Optional<Recorded> read, long cluster) throws IOException {
+  public void writeRecord(Optional<Recorded> read, Content content) throws IOException {
     String name = StatefulSetApi.recordName(set);
     Map<String, Object> record =
         Map.of(
             "metadata",
                 Map.of("name", name, "resourceVersion", read.map(Recorded::version).orElse("")),
-            "data", Map.of(KEY, Long.toHexString(cluster)));
+            "data", encode(content));
     String body = new Gson().toJson(record);
     Response written =
         read.isEmpty()

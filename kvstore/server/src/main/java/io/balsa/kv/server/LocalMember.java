@@ -95,7 +95,7 @@ public final class LocalMember {
       RaftRuntime runtime = environment.runtime(starting);
       Replacement.resume(environment.disk(), config.dataDir());
       MemberStart start = new MemberStart(config, environment, runtime);
-      start.reuseRemovedVolume();
+      start.reuseOutdatedVolume();
       SelfRepair repair = new SelfRepair(config, environment, runtime, SelfRepair.TIMEOUT);
       repair.resume();
       try {
@@ -163,7 +163,10 @@ public final class LocalMember {
   }
 
   private PodReconciler reconcile(PodNames pods) {
-    return new PodReconciler(pods, environment.statefulSet(pods.set()), engine, resources);
+    PodReconciler started =
+        new PodReconciler(pods, environment.statefulSet(pods.set()), engine, resources);
+    stopIfFails(started.replaced());
+    return started;
   }
 
   private Engine createEngine(PeerPort peerPort, MemberStart.Prepared prepared) {

@@ -78,9 +78,9 @@ final class MemberStart {
     return peerPort;
   }
 
-  /** Lets a pod whose member was removed join as a new one. Precedes any repair, which the cluster wouldn't confirm. */
-  void reuseRemovedVolume() {
-    pod.ifPresent(start -> start.reuseIfRemoved(environment.disk()));
+  /** Lets a pod whose member was removed or replaced join as a new one. Precedes any repair, which the cluster wouldn't confirm. */
+  void reuseOutdatedVolume() {
+    pod.ifPresent(start -> start.reuseIfOutdated(environment.disk()));
   }
 
   /**

@@ -42,6 +42,7 @@ public final class PodReconciler {
   private final Engine engine;
   private final MemberContext member;
   private final RaftRuntime runtime;
+  private final CompletableFuture<Void> replaced = new CompletableFuture<>();
 
   /** The time of the last successful reconciliation or logged warning. Used only on the reconciler's serial executor. */
   private long quietSince;
@@ -57,6 +58,11 @@ public final class PodReconciler {
     resources.add("the reconciliation of pods", lane::shutdown);
     lane.repeat(PERIOD, this::reconcile);
     lane.repeat(RECORD_PERIOD, this::keepRecord);
+  }
+
+  /** Fails if a restore has replaced the cluster while this member ran, for example on a node that was cut off. */
+  public CompletableFuture<Void> replaced() {
+    return replaced;
   }
 
   private void reconcile() {
@@ -97,7 +103,12 @@ public final class PodReconciler {
 
   private void keepRecord() {
     try {
-      new BootstrapRecord(pods, api).claim(member.clusterId(), /* replacesLost= */ false);
+      BootstrapRecord record = new BootstrapRecord(pods, api);
+      if (record.hasReplaced(member.clusterId())) {
+        replaced.completeExceptionally(BootstrapRecord.replaced());
+      } else {
+        record.claim(member.clusterId(), /* replacesLost= */ false);
+      }
     } catch (IOException e) {
       log.warn("can't check the bootstrap record: {}", PodStart.describe(e));
     } catch (StartupException e) {

@@ -9,21 +9,30 @@ import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.config.StatefulSetApi;
-import io.balsa.kv.server.config.StatefulSetApi.Recorded;
+import io.balsa.kv.server.config.StatefulSetApi.Cluster;
+import io.balsa.kv.server.config.StatefulSetApi.Content;
+import io.balsa.kv.server.config.StatefulSetApi.Unfounded;
 import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.FileOwner;
 import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.server.directory.MembersFile;
+import io.balsa.kv.server.directory.Replacement;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.PeerPortClient;
+import io.balsa.raft.archive.Archive;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,10 +47,10 @@ public final class PodStart {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * The timeout for asking the other pods whether this member was removed. Short, because every start with data waits for this
-   * query, and can continue without an answer.
+   * The timeout for asking the other pods whether this member was removed or replaced. Short, because a start with data waits for
+   * this query, and can continue without an answer.
    */
-  private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration OPTIONAL_QUERY_TIMEOUT = Duration.ofSeconds(2);
 
   /** How long a problem may block the pod's start. The process then exits, so that the pod's status shows the problem. */
   private static final Duration PROBLEM_MAX = Duration.ofMinutes(1);
@@ -78,30 +87,74 @@ public final class PodStart {
   }
 
   /**
-   * If the volume belongs to a removed member, empties it for the pod's new member. Keeps the data until a quorum of the same
-   * cluster lists that new member.
+   * If the volume belongs to a removed member, or to a cluster that a restore has replaced, gives it to the pod's new member. Changes
+   * nothing until a quorum of the recorded cluster lists that member.
    */
-  public void reuseIfRemoved(Disk disk) {
+  public void reuseIfOutdated(Disk disk) {
     Optional<MemberIdentity> former =
-        DataDirectory.findOwner(disk, config.dataDir())
-            .filter(owner ->
-                DataDirectory.isRemoved(disk, config.dataDir()) || wasRemovedWhileDown(owner));
+        DataDirectory.findOwner(disk, config.dataDir()).filter(owner -> isOutdated(disk, owner));
     if (former.isEmpty()) {
       return;
     }
     if (config.forceNewCluster()) {
       throw new StartupException(
-          "--force-new-cluster: this volume's member was removed, and has no later writes. If no other data remains, copy the directory, and use 'balsactl snapshot restore DIR'. Nothing was changed");
+          "--force-new-cluster: this volume's member was removed or replaced, and has no later writes. Remove the flag. If no other data remains, set backup.restore to this pod's name. Nothing was changed");
     }
+    MemberIdentity successor = awaitIdentity(former);
+    if (successor.clusterId() == former.get().clusterId()) {
+      discardData(disk, former.get(), successor);
+    } else {
+      setDataAside(disk, former.get(), successor);
+    }
+  }
+
+  private boolean isOutdated(Disk disk, MemberIdentity owner) {
+    return DataDirectory.isRemoved(disk, config.dataDir())
+        || wasReplaced(owner)
+        || wasRemovedWhileDown(owner);
+  }
+
+  private boolean wasReplaced(MemberIdentity owner) {
+    try {
+      return record.hasReplaced(owner.clusterId());
+    } catch (IOException e) {
+      return false; // The claim tries again, and reports the error.
+    }
+  }
+
+  /** The quorum that lists the successor has all writes that the removed member had. */
+  private void discardData(Disk disk, MemberIdentity former, MemberIdentity successor) {
     try (DataDirectory directory =
-        DataDirectory.open(disk, config.dataDir(), former.get(), config.storage().walDir())) {
-      MemberIdentity successor = awaitIdentity(former);
+        DataDirectory.open(disk, config.dataDir(), former, config.storage().walDir())) {
       log.info(
           "member {} was removed; discarding its data, and joining as member {}",
-          former.get().describe(),
+          former.describe(),
           successor.describe());
       directory.reuseFor(successor);
     }
+  }
+
+  /** A replaced cluster may have had writes that the restore lacks. */
+  private void setDataAside(Disk disk, MemberIdentity former, MemberIdentity successor) {
+    Path dir = config.dataDir();
+    try (MembersFile known = new MembersFile(disk, DataDirectory.filesIn(dir), former)) {
+      if (!known.list().member(former.member()).map(this::isHereOrHasMoved).orElse(true)) {
+        record.requireSame(successor.clusterId(), former.clusterId()); // It was never this pod's.
+      }
+    }
+    try (Replacement replacement = new Replacement(disk, dir, FileOwner.WRITER)) {
+      DataDirectory.open(disk, replacement.stage(), successor, Optional.empty()).close();
+      Optional<Path> kept =
+          replacement.decide(config.storage().walDir(), runtime.currentTimeMillis());
+      log.info(
+          "a restore has replaced cluster {}; moving its data to {}, and joining as member {}",
+          Long.toHexString(former.clusterId()),
+          kept.orElseThrow(),
+          successor.describe());
+    } catch (IOException e) {
+      throw DataDirectory.unusable(dir, e);
+    }
+    Replacement.resume(disk, dir);
   }
 
   /**
@@ -115,12 +168,13 @@ public final class PodStart {
     while (true) {
       try {
         if (!record.namesCluster()) {
-          rejectOtherRunningCluster(self);
+          rejectOtherRunningCluster(self, QUERY_TIMEOUT);
         }
         record.claim(self.clusterId(), isRecovered(self) && !hasServed);
         return;
       } catch (IOException e) {
         if (hasServed) { // An outage of Kubernetes must not become one of the store.
+          rejectOtherRunningCluster(self, OPTIONAL_QUERY_TIMEOUT);
           log.warn("starting without a check of the bootstrap record: {}", describe(e));
           return;
         }
@@ -162,8 +216,8 @@ public final class PodStart {
    * Fails if other pods run a different cluster. A missing bootstrap record doesn't rule that out, because running members
    * restore a deleted one only after a while.
    */
-  private void rejectOtherRunningCluster(MemberIdentity self) {
-    for (MembersResponse answer : query(false, QUERY_TIMEOUT)) {
+  private void rejectOtherRunningCluster(MemberIdentity self, Duration timeout) {
+    for (MembersResponse answer : query(false, timeout)) {
       if (answer.getClusterId() != self.clusterId()) {
         throw new StartupException(
             "this pod's volume belongs to cluster %x, but other pods run cluster %x. To replace that cluster, stop all pods first"
@@ -173,7 +227,7 @@ public final class PodStart {
   }
 
   private boolean wasRemovedWhileDown(MemberIdentity owner) {
-    return query(false, REMOVAL_TIMEOUT).stream()
+    return query(false, OPTIONAL_QUERY_TIMEOUT).stream()
         .anyMatch(answer ->
             answer.getClusterId() == owner.clusterId()
                 && answer.getRemovedIdsList().contains(owner.member().value()));
@@ -183,17 +237,20 @@ public final class PodStart {
     Optional<MemberIdentity> found = Optional.empty();
     while (found.isEmpty()) {
       try {
-        Optional<Recorded> recorded = api.readRecord();
-        Optional<Long> cluster = recorded.flatMap(Recorded::cluster);
-        if (cluster.isPresent()) {
-          former.ifPresent(owner -> record.requireSame(cluster.get(), owner.clusterId()));
-          found = tryToJoin(cluster.get());
-        } else if (pods.self() != 0 || former.isPresent()) {
-          pause("no pod has started the cluster yet; see the log of " + pods.name(0));
-        } else if (recorded.isPresent()) {
+        Content recorded = record.read();
+        if (recorded instanceof Cluster cluster) {
+          if (!cluster.isReplacement()) {
+            former.ifPresent(owner -> record.requireSame(cluster.id(), owner.clusterId()));
+          }
+          found = tryToJoin(cluster.id());
+        } else if (recorded instanceof Unfounded(Set<Integer> empty)) {
+          Optional<String> obstacle = findObstacleToNewCluster(former, empty);
+          obstacle.ifPresent(this::pause);
+          found = obstacle.isEmpty() ? tryToBootstrap() : Optional.empty();
+        } else if (pods.self() == 0 && former.isEmpty()) {
           pauseOrFail(record.describeMark());
         } else {
-          found = tryToBootstrap();
+          pause("the cluster is marked as lost, and no pod has replaced it yet");
         }
       } catch (IOException e) {
         pauseOrFail(describe(e));
@@ -202,13 +259,59 @@ public final class PodStart {
     return found.get();
   }
 
-  private Optional<MemberIdentity> tryToBootstrap() {
-    if (config.joinsExisting()) {
-      pauseOrFail("no cluster is recorded, and --initial-cluster-state=existing forbids a new one");
-      return Optional.empty();
+  /**
+   * Returns why this pod must wait instead of starting an empty store. A missing record proves nothing, and neither does a silent pod,
+   * whose volume may hold the store. So the first pod waits until each other has reported that it has no data.
+   */
+  private Optional<String> findObstacleToNewCluster(
+      Optional<MemberIdentity> former, Set<Integer> emptyPods) throws IOException {
+    if (former.isPresent()) {
+      return Optional.of(
+          "no cluster is recorded, but this volume has outdated data of cluster %x. Bring that cluster's volumes back, or restore it. To begin with an empty store, delete this claim and pod"
+              .formatted(former.get().clusterId()));
+    } else if (!query(false, QUERY_TIMEOUT).isEmpty()) {
+      return Optional.of("other pods run a cluster, and will restore its bootstrap record");
+    } else if (pods.self() != 0) {
+      if (!emptyPods.contains(pods.self())) {
+        record.reportEmpty(pods.self());
+      }
+      return Optional.of("no pod has started the cluster yet; see the log of " + pods.name(0));
     }
-    if (!query(false, QUERY_TIMEOUT).isEmpty()) {
-      pause("other pods run a cluster, and will restore its bootstrap record");
+    List<String> silent =
+        IntStream.range(1, Math.min(api.replicas(), PodNames.REPLICAS_MAX))
+            .filter(ordinal -> !emptyPods.contains(ordinal))
+            .mapToObj(pods::name)
+            .toList();
+    return silent.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "a new cluster starts when all pods have found their volumes empty, and %s haven't yet. Check that they run, and see their logs"
+                .formatted(silent));
+  }
+
+  /** Returns why the archive forbids an empty store. It is all that remains of a store whose namespace was lost. */
+  private Optional<String> findArchivedCluster() {
+    Optional<Archive> archive = config.backup().archive();
+    try {
+      return archive.isEmpty() || archive.get().timelineIds().isEmpty()
+          ? Optional.empty()
+          : Optional.of(
+              "no pod has data, but the archive holds an earlier cluster. To continue with its data, set backup.restore (docs/store/helm.md#restoring). To begin with an empty store, give the archive another location");
+    } catch (IOException e) {
+      return Optional.of(
+          "can't tell whether the archive holds an earlier cluster (%s). Check its URL and the credentials"
+              .formatted(e.getMessage()));
+    }
+  }
+
+  private Optional<MemberIdentity> tryToBootstrap() {
+    Optional<String> refusal =
+        config.joinsExisting()
+            ? Optional.of(
+                "no cluster is recorded, and --initial-cluster-state=existing forbids a new one")
+            : findArchivedCluster();
+    if (refusal.isPresent()) {
+      pauseOrFail(refusal.get());
       return Optional.empty();
     }
     // Add a random part to the token, so that the ids differ from those of any earlier cluster at

@@ -79,7 +79,12 @@ public final class SimStatefulSet implements StatefulSetApi {
   }
 
   public void markLost() {
-    setRecord(Optional.empty());
+    setRecord(new Lost());
+  }
+
+  /** Records a cluster as a restored pod does that can't reach the old members. */
+  public void recordReplacement(long cluster) {
+    setRecord(new Cluster(cluster, true));
   }
 
   /** Lets calls of the API fail. A failed write may have taken effect. */
@@ -100,16 +105,16 @@ public final class SimStatefulSet implements StatefulSetApi {
   }
 
   @Override
-  public void writeRecord(Optional<Recorded> read, long cluster) throws IOException {
+  public void writeRecord(Optional<Recorded> read, Content content) throws IOException {
     maybeFail();
     if (record.equals(read)) {
-      setRecord(Optional.of(cluster));
+      setRecord(content);
     }
     maybeFail();
   }
 
-  private void setRecord(Optional<Long> cluster) {
-    record = Optional.of(new Recorded(cluster, Integer.toString(++version)));
+  private void setRecord(Content content) {
+    record = Optional.of(new Recorded(content, Integer.toString(++version)));
   }
 
   private void maybeFail() throws IOException {

@@ -6,11 +6,18 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.server.directory.Replacement;
+import io.balsa.raft.archive.ObjectStore;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.world.World;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -20,6 +27,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -60,6 +68,99 @@ final class StatefulSetTest {
 
     set.releaseAll();
     store.scale(3);
+  }
+
+  @Test
+  void silentPodsGiveNoEmptyStoreEvenWithoutTheRecord() {
+    store.scale(3);
+    store.pause();
+    store.loseVolume(set.pod(0));
+    store.loseVolume(set.pod(1));
+    set.deleteRecord();
+    set.hold(set.pod(2));
+    set.scale(3);
+    assertThat(store.world.await(set.pod(0)::isReady, 3 * MINUTE)).isFalse();
+
+    set.releaseAll();
+    assertThat(store.awaitRefusal(0)).contains("no majority");
+  }
+
+  @Test
+  void archiveOfAnEarlierClusterGivesNoEmptyStore(@TempDir Path first, @TempDir Path second) {
+    store.machines.addBucket("s3://backups/first", ObjectStore.directory(first));
+    store.machines.addBucket("s3://backups/second", ObjectStore.directory(second));
+    set.setFlags("--balsa-backup-url=s3://backups/first");
+    store.scale(1);
+    store.world.sleep(MINUTE);
+    store.pause();
+    store.loseVolume(set.pod(0));
+    set.deleteRecord();
+    set.scale(1);
+    assertThat(store.awaitRefusal(0)).contains("archive holds an earlier cluster");
+
+    store.writes = 0;
+    set.setFlags("--balsa-backup-url=s3://backups/second");
+    store.scale(1);
+  }
+
+  @Test
+  void oldVolumesStayUntouchedUntilTheRestoredPodServesAndAreThenSetAside() {
+    store.scale(4);
+    store.scale(3);
+    store.world.sleep(5 * World.SECOND); // The source must have the last write.
+    store.pause();
+    set.markLost();
+    store.restoreFromOwnVolume(set.pod(1));
+    List<SimMember> others = List.of(set.pod(0), set.pod(2), set.pod(3));
+    var before = others.stream().map(SimMember::identity).toList();
+
+    set.hold(set.pod(1));
+    set.scale(4);
+    store.world.sleep(2 * MINUTE);
+    assertThat(others).map(SimMember::identity).isEqualTo(before);
+
+    set.releaseAll();
+    store.scale(4);
+    assertThat(others).map(StatefulSetTest::ownerOfFormerData).isEqualTo(before);
+  }
+
+  @Test
+  void membersThatMissedTheRestoreStopServing() {
+    store.scale(3);
+    store.world.sleep(5 * World.SECOND);
+    set.hold(set.pod(0));
+    store.restoreFromOwnVolume(set.pod(0));
+    set.recordReplacement(set.pod(0).identity().orElseThrow().clusterId());
+
+    assertThat(
+            store.world.await(() -> set.pods().stream().noneMatch(SimMember::isReady), 2 * MINUTE))
+        .isTrue();
+
+    set.releaseAll();
+    store.scale(3);
+  }
+
+  @Test
+  void replacedMajorityStaysDownWhileKubernetesIs() {
+    store.scale(3);
+    store.world.sleep(5 * World.SECOND);
+    store.pause();
+    set.markLost();
+    store.restoreFromOwnVolume(set.pod(0));
+    store.scale(1);
+
+    set.setFailurePercent(100);
+    set.scale(3);
+
+    assertThat(store.awaitRefusal(1)).contains("other pods run cluster");
+  }
+
+  private static Optional<MemberIdentity> ownerOfFormerData(SimMember pod) throws IOException {
+    Disk files = pod.disk().files();
+    List<Path> former = Replacement.listFormer(files, SimMember.DATA_DIR);
+    assertThat(former).hasSize(1);
+    assertThat(files.list(DataDirectory.filesIn(former.getFirst()).resolve("log"))).isNotEmpty();
+    return DataDirectory.findOwner(files, former.getFirst());
   }
 
   @Test
@@ -181,7 +282,7 @@ final class StatefulSetTest {
     set.setFlags("--force-new-cluster");
     set.scale(2);
 
-    assertThat(store.awaitRefusal(1)).contains("was removed", "snapshot restore");
+    assertThat(store.awaitRefusal(1)).contains("was removed", "backup.restore");
     assertThat(store.awaitRefusal(0)).contains("Keep the flag");
   }
 
@@ -295,6 +396,10 @@ final class StatefulSetTest {
     void pause() {
       set.scale(0);
       assertThat(world.await(this::isSettled, MINUTE / 4)).isTrue();
+    }
+
+    void restoreFromOwnVolume(SimMember pod) {
+      world.join(pod.restore(pod.disk().copy(), List.of(pod)));
     }
 
     void loseVolume(SimMember pod) {
