@@ -255,10 +255,10 @@ follow_and_promote() {
 # Whether a restored cluster, with its raised revision, owns the archive.
 is_owner() { balsactl backup status --from="$archive" --key-file=backup.key | grep -E ' owner .* [0-9]{13} '; }
 
-# restore_on N NAME [SED-SCRIPT]: runs an example of the restore page with the variables that the Debian package sets, but without systemctl.
-restore_on() {
+# as_debian N run PAGE NAME [SED-SCRIPT]: runs an example with the variables that the Debian package sets, but without systemctl.
+as_debian() {
   ETCD_DATA_DIR=$work/n$1/balsa ETCD_BALSA_BACKUP_URL=$archive ETCD_BALSA_BACKUP_KEY_FILE=backup.key \
-    host=$1 run restore "$2" "/^systemctl/d; ${3-}"
+    host=$1 "${@:2:3}" "/^systemctl/d; ${5-}"
 }
 
 restore_to() {
@@ -268,10 +268,10 @@ restore_to() {
   await is_archived
   stop 1
   run restore dry-run "$no_s3; s/2026-03-01T14:30:00Z/$1/"
-  restore_on 1 restore "s/2026-03-01T14:30:00Z/$1/"
+  as_debian 1 run restore restore "s/2026-03-01T14:30:00Z/$1/"
   prints '^Replayed the archive through'
   token=$(prints 'restore --join' | cut -d"'" -f2)
-  for n in 2 3; do restore_on $n join "s|TOKEN|$token|"; done
+  for n in 2 3; do as_debian $n run restore join "s|TOKEN|$token|"; done
   start balsa 1 --initial-cluster=$trio "${backup[@]}"
   ready 1 2 3
   has 3 /jobs/1 queued
@@ -288,7 +288,7 @@ lose_majority() {
   rm -r n{2,3}/balsa
   cp -r n1/balsa copy
   run restore export
-  restore_on 1 survivor
+  as_debian 1 run restore survivor
   prints '^Lost: any writes after revision'
   start balsa 1 --initial-cluster=$trio "${backup[@]}"
   ready 1
@@ -297,8 +297,8 @@ lose_majority() {
   has 3 /jobs/1 done
 
   step "restore a snapshot, and a copied directory"
-  restore_on 5 snapshot 's|backup.db|survivor.db --name=n5 --initial-advertise-peer-urls=http://10.0.0.5:2380|'
-  restore_on 5 directory 's|/mnt/backup/balsa|copy --balsa-backup-url=off|'
+  as_debian 5 run restore snapshot 's|backup.db|survivor.db --name=n5 --initial-advertise-peer-urls=http://10.0.0.5:2380|'
+  as_debian 5 run restore directory 's|/mnt/backup/balsa|copy --balsa-backup-url=off|'
   start balsa 5
   await has 5 /jobs/1 done
 }

@@ -41,7 +41,7 @@ class CodeBlocksTest {
           new Runner(
               "docs/store/(debian|replace-member).md", RIGS + "debian.sh", "runbook (\\S+ )?NAME"),
           new Runner(
-              "README.md|docs/store/(backup-setup|snapshots|archive-owner).md",
+              "README.md|docs/store/(backup-setup|restore|archive-owner).md",
               RIGS + "src/test/java/io/balsa/examples/cluster/BackupReadmeProcessIT.java",
               "\"NAME\""),
           new Runner(
