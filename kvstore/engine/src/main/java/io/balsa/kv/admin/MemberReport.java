@@ -10,6 +10,7 @@ import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.rows.Alarm;
+import io.balsa.kv.state.rows.PendingHistory;
 import io.balsa.raft.NodeStatus;
 import java.time.Duration;
 import java.util.function.IntSupplier;
@@ -53,7 +54,7 @@ final class MemberReport {
 
   /** Returns only the details that may have to be read from the disk. */
   MemberDetails storedDetails() {
-    var standby = member.state().standby();
+    var standby = member.state().standby().filter(row -> PendingHistory.of(row).isEmpty());
     long caughtUp = standby.map(at -> at.getCaughtUpMillis()).orElse(0L);
     return MemberDetails.newBuilder()
         .setBackup(counts.backup().get())

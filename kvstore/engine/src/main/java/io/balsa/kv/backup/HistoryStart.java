@@ -28,27 +28,29 @@ public final class HistoryStart {
   private static final Duration RETRY = Duration.ofMillis(100);
 
   private final MemberContext member;
-  private volatile Optional<PendingHistory> found = Optional.empty();
+  private volatile Optional<PendingHistory> found;
 
   public HistoryStart(MemberContext member) {
     this.member = member;
+    this.found = pending(); // Another member may jump before this one has caught up.
   }
 
-  /** Returns the mark that {@link #begin} has found in this process, even if the history has begun since. */
+  /** Returns the mark that this process has found, even if the history has begun since. */
   Optional<PendingHistory> found() {
     return found;
   }
 
   /** Call it when the member has caught up. Completes when it may serve: at once, unless the state has a {@link PendingHistory}. */
   public CompletableFuture<Void> begin() {
-    found = pending();
-    if (found.isEmpty()) {
+    Optional<PendingHistory> pending = pending();
+    if (pending.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
-    if (lacksMembers(found.get())) {
+    found = pending;
+    if (lacksMembers(pending.get())) {
       log.info(
           "the restored cluster serves when {} of its members have started. Run the restore's 'balsactl restore --join' on the others",
-          found.get().awaitedMembers());
+          pending.get().awaitedMembers());
     }
     CompletableFuture<Void> mayServe = new CompletableFuture<>();
     attempt(mayServe);
