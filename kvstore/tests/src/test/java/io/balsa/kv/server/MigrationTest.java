@@ -123,6 +123,7 @@ final class MigrationTest {
       String atSource = "--endpoints=" + source.member(0).clientUrl();
       Path file = dir.resolve("snapshot.db");
       Ctl.expectSuccess("snapshot", "save", file.toString(), atSource);
+      Ctl.expectSuccess("quota", "set", "/team/", "1MiB", atSource);
       restore(file, standby);
       String from = "--from-cluster=" + source.member(0).clientUrl();
       String to = "--endpoints=" + standby.member(0).clientUrl();
@@ -140,6 +141,8 @@ final class MigrationTest {
         command.join();
       }
       assertThat(out.toString()).contains("The source refuses writes from now on");
+      assertThat(Ctl.expectSuccess("quota", "list", to).out()).contains("/team/");
+      assertThat(Ctl.expectSuccess("limit", "list", to).out()).contains("127.0.0.1");
 
       admin.setRate("127.0.0.1", 0);
       Ctl.expectSuccess("alarm", "disarm", atSource);

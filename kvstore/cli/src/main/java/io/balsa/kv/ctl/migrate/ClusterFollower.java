@@ -7,6 +7,7 @@ import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.lease.LeaseHold;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.proto.admin.LimitsRow;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedAuth;
 import io.balsa.kv.proto.command.FollowedChanges;
@@ -76,6 +77,9 @@ final class ClusterFollower {
 
   /** The leases whose TTLs the next polls compare in turn, because an id can be granted again between two polls. */
   private final Queue<Long> uncomparedTtls = new ArrayDeque<>();
+
+  /** The source's rate limits and quotas, as this follower has last copied them. */
+  private Optional<LimitsRow> copiedLimits = Optional.empty();
 
   private boolean comparesAllTtls = true;
   private long eventNanos = System.nanoTime();
@@ -181,13 +185,14 @@ final class ClusterFollower {
     return isPollDue;
   }
 
-  /** Copies all that the source has now: revisions, leases, users, roles and the compaction. */
+  /** Copies all that the source has now: revisions, leases, users, roles, limits and the compaction. */
   void catchUp() throws IOException, InterruptedException {
     long now = System.currentTimeMillis();
     Optional<FollowedAuth> users = auth.poll();
     if (users.isPresent()) {
       apply(FollowedChanges.newBuilder().setAuth(users.get()));
     }
+    Optional<LimitsRow> limits = source.limits();
     do {
       followTo(source.revision());
       compacted = source.compacted(compacted);
@@ -196,6 +201,12 @@ final class ClusterFollower {
     receivedIntact = applied;
     isInDoubt = isInDoubt && !DataComparison.proveEqual(source, standby, applied);
     copyLeases();
+    // Copy only limits under which the source has answered this poll. A limit that blocks this
+    // client would block it on the standby too, and its removal could never be copied.
+    if (limits.isPresent() && !limits.equals(copiedLimits) && limits.equals(source.limits())) {
+      apply(FollowedChanges.newBuilder().setLimits(limits.get()));
+      copiedLimits = limits;
+    }
     if (!isInDoubt) {
       position.setCompleteMillis(now).setCaughtUpMillis(now);
     }

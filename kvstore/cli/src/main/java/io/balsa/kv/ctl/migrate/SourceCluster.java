@@ -15,6 +15,10 @@ import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.proto.admin.LimitsRow;
+import io.balsa.kv.proto.admin.ListLimitsRequest;
+import io.balsa.kv.proto.admin.ListLimitsResponse;
+import io.balsa.kv.proto.admin.QuotaStatus;
 import io.balsa.kv.proto.command.FollowedAuth;
 import io.balsa.kv.snapshot.SnapshotDownload;
 import io.balsa.kv.state.rows.Alarm;
@@ -25,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -120,6 +125,24 @@ final class SourceCluster extends ClusterCalls {
         .map(alarm -> new Alarm(alarm.getMemberID(), alarm.getAlarm(), Alarm.RaisedBy.OPERATOR))
         .filter(Alarm::isHandover)
         .toList();
+  }
+
+  /** Returns the rate limits and the quotas of prefixes; empty for etcd, which has none. */
+  Optional<LimitsRow> limits() {
+    try {
+      ListLimitsResponse listed =
+          member().admin().listLimits(ListLimitsRequest.getDefaultInstance());
+      return Optional.of(
+          LimitsRow.newBuilder()
+              .addAllRates(listed.getRatesList())
+              .addAllQuotas(listed.getQuotasList().stream().map(QuotaStatus::getQuota).toList())
+              .build());
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+        return Optional.empty();
+      }
+      throw e;
+    }
   }
 
   /** Whether {@link #block} has also ended the renewals of leases. In etcd, it doesn't. */
