@@ -17,7 +17,6 @@ import io.balsa.kv.simulator.maintenance.MaintenanceWorkload;
 import io.balsa.kv.simulator.memory.GreedyWorkload;
 import io.balsa.kv.simulator.memory.MemoryOracle;
 import io.balsa.kv.simulator.operator.Caretaker;
-import io.balsa.kv.simulator.operator.ForcedCluster;
 import io.balsa.kv.simulator.operator.Operator;
 import io.balsa.kv.simulator.oracle.CopiesOracle;
 import io.balsa.kv.simulator.oracle.ExceptionOracle;
@@ -97,9 +96,6 @@ final class Workloads {
           sometimes("faults", 97, Faults::new),
           sometimes("minority", 70, AbsentMinority::new),
           sometimes("fitness", 25, FitnessOracle::new),
-          sometimes("force-new-cluster", 5, ForcedCluster::new),
-          // This comes last, so that its checks include what a cluster archives after
-          // --force-new-cluster.
           sometimes("archive", 30, ArchiveWorkload::new));
 
   record Choice(

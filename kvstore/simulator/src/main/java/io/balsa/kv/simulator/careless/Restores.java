@@ -48,6 +48,8 @@ import java.util.stream.Collectors;
  */
 final class Restores {
   private static final String URL = "file:///archive";
+  private static final List<String> FORCE =
+      List.of("--force-new-cluster", "--balsa-backup-url=off");
   private static final int ROUNDS = 4;
   private static final int CHANGES_MAX = 120;
 
@@ -251,7 +253,7 @@ final class Restores {
 
   /** Starts with the flag, and without the comparison with the archive, which would refuse a survivor that is behind. */
   private void force(SimMember survivor) {
-    supervisor.setFlags(List.of("--force-new-cluster", "--balsa-backup-url=off"));
+    supervisor.setFlags(FORCE);
     failPowerSoon(survivor);
     for (int start = 1; !survivor.isReady(); start++) {
       run.check(
@@ -262,16 +264,28 @@ final class Restores {
       copies.check("a forced start");
     }
     survivor.disk().heal();
-    supervisor.stop(List.of(survivor));
+    long cluster = OneHistory.context(survivor).clusterId();
     supervisor.setFlags(flags);
-    supervisor.start(List.of(survivor));
-    awaitReady(List.of(survivor));
     for (SimMember other : others(survivor)) {
       supervisor.add(other, survivor);
       supervisor.allowRefill(other);
       supervisor.start(List.of(other));
       awaitReady(List.of(other));
     }
+    restart(survivor, FORCE); // As with a forgotten unit file.
+    run.check(
+        OneHistory.context(survivor).clusterId() == cluster,
+        "ForcedOnce",
+        "%s has left the added members",
+        survivor);
+    restart(survivor, flags);
+  }
+
+  private void restart(SimMember member, List<String> withFlags) {
+    supervisor.stop(List.of(member));
+    supervisor.setFlags(withFlags);
+    supervisor.start(List.of(member));
+    awaitReady(List.of(member));
   }
 
   private void checkSurvived(SimMember survivor) {
