@@ -45,7 +45,7 @@ public record Seniority(MembersResponse own, MemberId self, String token, boolea
     // A restore, a forced cluster or a conversion has given the other cluster new ids.
     return isMeantFor(other)
         && (ranThere
-            ? isOlder(other)
+            ? isOlder(other) && !mayBeOwnSnapshot(witness)
             : isEmpty(own) && hasData(other) && (isOlder(other) || beganWithData(other)));
   }
 
@@ -71,7 +71,17 @@ public record Seniority(MembersResponse own, MemberId self, String token, boolea
   /** Lets the data decide where the dates are missing, or contradict the member lists because a clock was wrong. */
   private boolean mayBeOlder(MembersResponse other) {
     return (founding(own).isPresent() || founding(other).isEmpty())
-        && (!other.hasRevision() || other.getRevision() >= own.getRevision());
+        && (other.hasRevision() ? other.getRevision() >= own.getRevision() : isEmpty(own));
+  }
+
+  /**
+   * Returns whether the witness may be a further member that was mistakenly restored from a snapshot of this cluster. Such data has no
+   * date, and its list names all members as if they had run.
+   */
+  private boolean mayBeOwnSnapshot(Witness witness) {
+    return witness.cluster().getRaftClusterId() == 0
+        && witness.cluster().getRevision() <= own.getRevision()
+        && findAt(own, witness.peerUrls()).filter(this::stemsFromToken).isEmpty();
   }
 
   /**

@@ -34,6 +34,8 @@ final class SeniorityTest {
         arguments("can't be asked", of(LATE, "A", 1), of(EARLY, "", 9).clearRevision()),
         arguments("converted", of(LATE, "ABc", 99), of(0, "ABC", 9)),
         arguments("restored", of(LATE, "ABc", 99), renamed(of(RESTORED_EARLY, "ABC", 9))),
+        arguments("restored, and waiting", of(LATE, "ABc", 99), renamed(of(0, "ABC", 9))),
+        arguments("first of a restored one", of(LATE, "A", 2), renamed(of(0, "ABC", 9))),
         arguments("only c restored", of(LATE, "ABc", 1), renamed(of(0, "abc", 9))),
         arguments("a not restored", of(EARLY, "A", 1), renamed(of(RESTORED_LATE, "aBC", 9))),
         arguments(
@@ -44,6 +46,8 @@ final class SeniorityTest {
 
   static Stream<Arguments> continues() {
     long removed = id("c", TOKEN).value();
+    MembersResponse.Builder grown = of(EARLY, "ABc", 9);
+    grown.getMembersBuilder(2).setID(3);
     return Stream.of(
         arguments("its own member", of(LATE, "ABc", 1), of(LATE, "ABC", 9)),
         arguments("a blank member", of(LATE, "ABc", 1), of(0, "ABC", 1).clearRevision()),
@@ -57,6 +61,12 @@ final class SeniorityTest {
         arguments("after a restore", of(RESTORED_LATE, "A", 2), of(EARLY, "ABC", 9)),
         arguments("an undone restore", of(EARLY, "ABc", 9), renamed(of(RESTORED_LATE, "ABC", 99))),
         arguments("c restored alone", of(EARLY, "ABC", 1), renamed(of(0, "abc", 9))),
+        arguments("c added with a snapshot", grown, renamed(of(0, "ABC", 9))),
+        arguments("c begun with a snapshot", of(EARLY, "AB", 9), renamed(of(0, "ABC", 9))),
+        arguments(
+            "upgraded, and c forgotten",
+            of(UNDATED + 1, "AB", 99),
+            of(UNDATED, "ABC", 9).clearRevision()),
         arguments("listed by a typo", of(LATE, "A", 2), renamed(of(EARLY, "aBC", 9))),
         arguments("a reused address", of(LATE, "ADE", 2), renamed(of(EARLY, "ABC", 9))),
         arguments("without a date", of(UNDATED, "ABc", 2), of(LATE, "ABC", 9)),
