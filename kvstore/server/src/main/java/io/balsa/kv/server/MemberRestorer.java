@@ -259,16 +259,28 @@ public final class MemberRestorer {
       throws IOException {
     try (Replacement replacement = open(dataDir, walDir)) {
       var _ = replacement.tryFinish(); // An interrupted one may have moved some files already.
-      if (FormerMember.find(disk, dataDir)
-          .filter(old -> old.identity().clusterId() == token.clusterId())
-          .isPresent()) {
+      if (belongsTo(token, dataDir)) {
         return new Joined.Before();
+      }
+      for (Path former : Replacement.listFormer(disk, dataDir)) {
+        if (belongsTo(token, former)) {
+          throw new RestoreException(
+              ("this member has left the token's cluster %x for a later restore. Nothing was changed. Use the token of the latest"
+                      + " restore. To return to that cluster anyway, first move %s elsewhere")
+                  .formatted(token.clusterId(), former));
+        }
       }
       MemberIdentity self = identity(token, name, BootstrapInfo.Kind.JOINED);
       DataDirectory.open(disk, replacement.stage(), self, Optional.empty()).close();
       Optional<Path> former = replacement.decide(walDir, nowMillis());
       return new Joined.Now(former, !replacement.tryFinish());
     }
+  }
+
+  private boolean belongsTo(JoinToken token, Path dataDir) throws IOException {
+    return FormerMember.find(disk, dataDir)
+        .filter(old -> old.identity().clusterId() == token.clusterId())
+        .isPresent();
   }
 
   private static MemberIdentity identity(JoinToken token, String name, BootstrapInfo.Kind kind) {

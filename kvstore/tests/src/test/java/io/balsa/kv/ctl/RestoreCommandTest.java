@@ -3,10 +3,14 @@ package io.balsa.kv.ctl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
+import io.balsa.kv.members.InitialCluster;
+import io.balsa.kv.members.JoinToken;
 import io.balsa.kv.server.TestClusters;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.Trees;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -81,6 +85,43 @@ final class RestoreCommandTest {
                   .err())
           .contains("after revision " + seen, "intact");
     }
+  }
+
+  @Test
+  void memberRefusesTheTokenOfOtherMachinesOrOfAClusterThatItHasLeft() {
+    String here = "--data-dir=" + dir.resolve("n2");
+    String first = "--join=" + token(1, "n2=http://127.0.0.1:2");
+    Ctl.expectSuccess("restore", first, here, "--name=n2");
+
+    String foreign = "--join=" + token(2, "n2=http://127.0.0.1:3");
+    Ctl.expectFailure("set --name", "restore", foreign, here);
+    Ctl.expectSuccess("restore", foreign, here, "--name=n2");
+
+    Ctl.expectFailure("has left", "restore", first, here, "--name=n2");
+  }
+
+  @Test
+  void repeatedRestoreFindsItsMembersAfterACrashBetweenTheMoves() throws IOException {
+    try (Cluster cluster = TestClusters.start(dir.resolve("c"), 1)) {
+      ClusterMember member = cluster.member(0);
+      String file = dir.resolve("backup.db").toString();
+      Ctl.expectSuccess("snapshot", "save", file, "--endpoints=" + member.endpoint());
+      member.stop();
+      String members =
+          "--initial-cluster=%s,m1=http://127.0.0.1:1".formatted(cluster.initialCluster());
+      Ctl.expectSuccess("restore", file, dataDir(member), members);
+      Path staging = Files.createDirectory(member.dataDir().resolve(".restoring"));
+      Files.move(member.dataDir().resolve("member"), staging.resolve("member"));
+      Files.writeString(staging.resolve("plan"), "step=INSTALL\nformer=former-1\n");
+
+      assertThat(Ctl.expectSuccess("restore", file, dataDir(member)).out())
+          .contains("--join", member.peerUrl(), "http://127.0.0.1:1");
+    }
+  }
+
+  private static JoinToken token(long cluster, String member) {
+    return new JoinToken(
+        cluster, InitialCluster.parse("n1=http://127.0.0.1:1," + member, "").peerUrls());
   }
 
   private static String dataDir(ClusterMember member) {

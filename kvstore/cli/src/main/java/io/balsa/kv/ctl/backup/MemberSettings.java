@@ -44,15 +44,19 @@ final class MemberSettings {
       description = "All members of the new cluster (default: those of the old one).")
   private Optional<String> members = Optional.empty();
 
-  /** @param members a value of {@code --initial-cluster}; empty for only this member */
+  /**
+   * @param members a value of {@code --initial-cluster}; empty for only this member
+   * @param isNamed whether the command line has the name
+   */
   record Resolved(
       Path dataDir,
       Optional<Path> walDir,
       Optional<String> name,
       Optional<String> peerUrls,
-      String members) {
+      String members,
+      boolean isNamed) {
 
-    /** Finds this member in a token: by its URLs, or else by its name. */
+    /** Finds this member in a token: by its URLs, or else by its name. Names recur in other clusters, so one at other URLs needs --name. */
     String nameIn(JoinToken token) {
       Set<String> own = peerUrls.map(MemberSettings::parse).orElse(Set.of());
       return token.peerUrls().keySet().stream()
@@ -60,11 +64,12 @@ final class MemberSettings {
               own.equals(
                   Set.copyOf(MemberUrls.texts(token.peerUrls().getOrDefault(listed, List.of())))))
           .findFirst()
-          .or(() -> name.filter(token.peerUrls()::containsKey))
+          .or(() ->
+              name.filter(token.peerUrls()::containsKey).filter(_ -> isNamed || own.isEmpty()))
           .orElseThrow(() ->
               new CtlException(
-                  "can't tell which of the members %s this is: set --name. Nothing was changed"
-                      .formatted(token.peerUrls().keySet())));
+                  "can't tell which of the members %s this is. If the token is meant for this machine, set --name. Nothing was changed"
+                      .formatted(token.peerUrls())));
     }
   }
 
@@ -72,14 +77,17 @@ final class MemberSettings {
     return members.isPresent();
   }
 
+  Path dataDir(Flags settings) {
+    return dataDir
+        .or(() -> settings.given("data-dir").map(Path::of))
+        .orElseThrow(() ->
+            new CtlException(
+                CtlException.INVALID_ARGUMENTS,
+                "--data-dir is required, or the variable ETCD_DATA_DIR"));
+  }
+
   Resolved resolve(Flags settings) throws IOException {
-    Path dir =
-        dataDir
-            .or(() -> settings.given("data-dir").map(Path::of))
-            .orElseThrow(() ->
-                new CtlException(
-                    CtlException.INVALID_ARGUMENTS,
-                    "--data-dir is required, or the variable ETCD_DATA_DIR"));
+    Path dir = dataDir(settings);
     // With another directory, as in a rehearsal, the settings describe another member.
     boolean isOther =
         settings.given("data-dir").map(Path::of).filter(it -> !isSame(it, dir)).isPresent();
@@ -105,7 +113,8 @@ final class MemberSettings {
         members
             .or(() -> former.filter(_ -> hasStayed).map(old -> old.voters(ownName.orElseThrow())))
             .or(() -> own.apply("initial-cluster"))
-            .orElse(""));
+            .orElse(""),
+        name.isPresent());
   }
 
   static boolean isSame(Path one, Path other) {

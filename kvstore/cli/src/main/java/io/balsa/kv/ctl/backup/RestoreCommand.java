@@ -13,6 +13,7 @@ import io.balsa.kv.members.JoinToken;
 import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.MemberRestorer;
 import io.balsa.kv.server.MemberRestorer.Joined;
+import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.Tuning;
 import io.balsa.kv.server.directory.Replacement;
 import io.balsa.raft.file.disk.Disk;
@@ -141,7 +142,10 @@ public final class RestoreCommand implements Callable<Integer> {
     if (isDryRun) {
       return RestoreOptions.dryRun(command, Optional.empty());
     }
-    MemberSettings.Resolved self = member.resolve(Invocation.of(command).memberSettings());
+    Flags settings = Invocation.of(command).memberSettings();
+    // Amid an interrupted replacement, the directory tells nothing about the cluster's members.
+    Replacement.resume(Disk.ofSystem(), member.dataDir(settings));
+    MemberSettings.Resolved self = member.resolve(settings);
     if (self.peerUrls().isEmpty() && !self.members().isEmpty()) {
       throw invalid(
           "set --name and --initial-advertise-peer-urls, which the directory doesn't tell");
