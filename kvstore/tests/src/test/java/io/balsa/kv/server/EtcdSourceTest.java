@@ -4,11 +4,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.balsa.kv.api.KvError;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.lease.LeaseHold;
+import io.balsa.kv.proto.AuthGrpc;
+import io.balsa.kv.proto.AuthUserGetRequest;
+import io.balsa.kv.proto.AuthenticateRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.testkit.cluster.Cluster;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -174,6 +180,59 @@ final class EtcdSourceTest {
     assertThat(ctl(standby, "lease timetolive 7")).contains("TTL(3600s)");
     ctl(standby, "auth enable");
     ctl(standby, "put key value --user=root:new");
+  }
+
+  @Test
+  void copiedPasswordEndsTheTokensOnTheStandby() {
+    Stream.of(
+            "user add root:root",
+            "user add app:old",
+            "role add root",
+            "user grant-role root root",
+            "auth enable")
+        .forEach(line -> ctl(source, line));
+    Path file = dir.resolve("snapshot");
+    ctl(source, "snapshot save --user=root:root " + file);
+    StandbyTest.restore(standby, "snapshot restore " + file);
+    try (MemberClient target = new MemberClient(standby, 0)) {
+      AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(target.channel());
+      Metadata login = new Metadata();
+      login.put(
+          Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+          auth.authenticate(
+                  AuthenticateRequest.newBuilder().setName("app").setPassword("old").build())
+              .getToken());
+      var asApp = auth.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(login));
+      AuthUserGetRequest self = AuthUserGetRequest.newBuilder().setName("app").build();
+      var _ = asApp.userGet(self);
+
+      var passwd = List.of(args(source, "user passwd app --interactive=false --user=root:root"));
+      var _ = Ctl.run(new ByteArrayInputStream("new\n".getBytes(UTF_8)), Map.of(), passwd);
+      ctl(
+          standby,
+          "standby promote --planned --user=root:root --from-cluster="
+              + source.member(0).clientUrl());
+
+      ctl(standby, "user get app --user=app:new");
+      MemberClient.assertFails(KvError.INVALID_AUTH_TOKEN, () -> asApp.userGet(self));
+    }
+  }
+
+  @Test
+  void mirrorRefusesARevisionWhoseDeletionsAreOmitted() {
+    atSource.put("/from/key", "1");
+    ctl(source, "del /from/key");
+    ctl(source, "compaction 3");
+    etcd.omitDeletionsOf(3);
+
+    Ctl.expectFailure(
+        "omits the deletions",
+        "make-mirror",
+        "--rev=3",
+        "--prefix=/from/",
+        "--dest-prefix=/to/",
+        "--endpoints=" + etcd.url(),
+        source.member(0).clientUrl());
   }
 
   private void grant(long id, long ttl) {

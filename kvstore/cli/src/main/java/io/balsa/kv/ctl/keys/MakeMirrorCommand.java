@@ -6,6 +6,7 @@ import io.balsa.kv.client.RangeScan;
 import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.Endpoint;
+import io.balsa.kv.ctl.client.EtcdRelease;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.proto.DeleteRangeRequest;
@@ -17,9 +18,12 @@ import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.raft.runtime.ThreadRuntime;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
@@ -42,6 +46,7 @@ import picocli.CommandLine.Parameters;
 public final class MakeMirrorCommand implements Callable<Integer> {
   private static final int REPORT_SECONDS = 30;
   private static final int PAGE_KEYS = 50;
+  private static final Duration TALLY_PAUSE = Duration.ofSeconds(30);
 
   /** The size at which a batch of mirrored keys is sent. It is below the request limit, which is 1.5 MiB by default. */
   private static final int TXN_BYTES = 1 << 20;
@@ -168,12 +173,25 @@ public final class MakeMirrorCommand implements Callable<Integer> {
 
   private void follow(KeySpan span, long from, KVGrpc.KVBlockingStub target)
       throws InterruptedException {
+    Optional<KeyTally> tally =
+        omitsDeletions()
+            ? Optional.of(new KeyTally(at -> count(span, at), from - 1))
+            : Optional.empty();
     WatchQueue changes =
         client.store().watchQueue(span.watch().setStartRevision(from).setFragment(true).build());
     Batch batch = new Batch(target);
     long last = 0;
+    long checkedNanos = System.nanoTime();
+    boolean isAmidRevision = false;
     while (true) {
-      WatchResponse response = changes.take();
+      if (!isAmidRevision && System.nanoTime() - checkedNanos >= TALLY_PAUSE.toNanos()) {
+        tally.ifPresent(KeyTally::check);
+        checkedNanos = System.nanoTime();
+      }
+      WatchResponse response = changes.poll(TALLY_PAUSE);
+      if (response == null) {
+        continue;
+      }
       if (response.getCanceled()) {
         throw new CtlException(
             response.getCompactRevision() > 0
@@ -186,6 +204,7 @@ public final class MakeMirrorCommand implements Callable<Integer> {
           batch.commit(); // A key may change again in the next revision.
           last = event.getKv().getModRevision();
         }
+        tally.ifPresent(keys -> keys.add(event));
         batch.add(
             event.getType() == Event.EventType.PUT
                 ? put(event.getKv())
@@ -194,10 +213,30 @@ public final class MakeMirrorCommand implements Callable<Integer> {
                         DeleteRangeRequest.newBuilder().setKey(renamed(event.getKv().getKey())))
                     .build());
       }
-      if (!response.getFragment()) {
+      isAmidRevision = response.getFragment();
+      if (!isAmidRevision) {
         batch.commit();
       }
     }
+  }
+
+  private boolean omitsDeletions() {
+    try {
+      return EtcdRelease.omitsCompactedDeletions(client.store().status().getVersion());
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != Status.Code.PERMISSION_DENIED) {
+        throw e;
+      }
+      return false; // The old releases answer every user.
+    }
+  }
+
+  private long count(KeySpan span, long at) {
+    return client
+        .store()
+        .kv()
+        .range(span.range().setRevision(at).setCountOnly(true).build())
+        .getCount();
   }
 
   private RequestOp put(KeyValue kv) {

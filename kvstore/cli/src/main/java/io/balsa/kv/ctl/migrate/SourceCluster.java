@@ -5,6 +5,7 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.StoreErrors;
 import io.balsa.kv.client.WatchQueue;
+import io.balsa.kv.ctl.client.EtcdRelease;
 import io.balsa.kv.ctl.client.Invocation;
 import io.balsa.kv.ctl.client.ScratchDirectory;
 import io.balsa.kv.etcd.EtcdDatabase;
@@ -30,8 +31,6 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** The cluster that a standby follows: etcd, or another Balsa cluster. All methods block. */
 final class SourceCluster extends ClusterCalls {
@@ -89,12 +88,7 @@ final class SourceCluster extends ClusterCalls {
 
   /** Whether this member's watches lack the deletions of the compacted revision. */
   boolean omitsCompactedDeletions() {
-    return omitsCompactedDeletions(member().status().getVersion());
-  }
-
-  static boolean omitsCompactedDeletions(String version) {
-    Matcher old = Pattern.compile("3\\.([45])\\.(\\d{1,9})").matcher(version);
-    return old.lookingAt() && Integer.parseInt(old.group(2)) < (old.group(1).equals("4") ? 34 : 16);
+    return EtcdRelease.omitsCompactedDeletions(member().status().getVersion());
   }
 
   /** The client URLs that the members advertise. */
@@ -155,7 +149,7 @@ final class SourceCluster extends ClusterCalls {
     }
   }
 
-  /** Returns the users with their password hashes, which only a snapshot contains. */
+  /** Returns the users with their password hashes, which only a snapshot contains. It doesn't tell whose has changed, so all earlier tokens end. */
   FollowedAuth downloadAuth() throws IOException {
     try (ScratchDirectory scratch = ScratchDirectory.create(invocation.temporaryDirectory())) {
       Path file = scratch.path().resolve("snapshot.db");
@@ -168,7 +162,7 @@ final class SourceCluster extends ClusterCalls {
         download.finish();
       }
       try (BboltFile database = BboltFile.open(file)) {
-        return new EtcdDatabase(database).readAuth().toFollowed();
+        return new EtcdDatabase(database).readAuth().asImported().toFollowed();
       }
     }
   }

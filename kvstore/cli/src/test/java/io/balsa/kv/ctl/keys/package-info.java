@@ -1,0 +1,4 @@
+@NullMarked
+package io.balsa.kv.ctl.keys;
+
+import org.jspecify.annotations.NullMarked;
