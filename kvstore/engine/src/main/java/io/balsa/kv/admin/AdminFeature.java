@@ -45,7 +45,11 @@ public final class AdminFeature implements Feature {
             elections,
             observer,
             new MemberReport.Counts(
-                watches.hub()::watcherCount, leases::count, backup::status, quotaBytes));
+                watches.hub()::watcherCount,
+                leases::count,
+                leases::unattendedCount,
+                backup::status,
+                quotaBytes));
     this.views = new ViewExchange(context, peers, report);
     this.collector = new StatusCollector(context, views);
     this.service = new AdminService(context, peers, collector);

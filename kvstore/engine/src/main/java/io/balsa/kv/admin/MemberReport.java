@@ -31,10 +31,15 @@ final class MemberReport {
    *
    * @param watches returns the number of open watches
    * @param leases returns the number of leases on the leader, and 0 on other members
+   * @param heldLeases likewise, those that an interrupted promotion keeps from expiring
    * @param quotaBytes the maximum size of the store; negative if there is none
    */
   record Counts(
-      IntSupplier watches, IntSupplier leases, Supplier<BackupStatus> backup, long quotaBytes) {}
+      IntSupplier watches,
+      IntSupplier leases,
+      IntSupplier heldLeases,
+      Supplier<BackupStatus> backup,
+      long quotaBytes) {}
 
   MemberReport(
       MemberContext member,
@@ -94,6 +99,7 @@ final class MemberReport {
             .setDbSizeQuota(counts.quotaBytes())
             .setWatches(counts.watches().getAsInt())
             .setLeases(counts.leases().getAsInt())
+            .setHeldLeases(counts.heldLeases().getAsInt())
             .setLoad(member.load().report())
             .setReads(timers.reads().activity())
             .setWrites(timers.writes().activity())

@@ -4,7 +4,7 @@ import io.balsa.kv.proto.admin.BackupStatus;
 import java.time.Duration;
 import java.util.List;
 
-/** Judges the continuous archive, and the lag of a standby cluster. */
+/** Judges the continuous archive, and the lag and the promotion of a standby cluster. */
 record BackupRules(Views views, Findings findings) {
   private static final Duration LAG_MAX = Duration.ofMinutes(1);
   private static final Duration STANDBY_LAG_MAX = Duration.ofMinutes(2);
@@ -15,6 +15,10 @@ record BackupRules(Views views, Findings findings) {
     }
     if (!findings.has(Cause.BACKUP_FAILING)) {
       views.answering().forEach(member -> checkLag(member, member.details().getBackup()));
+    }
+    long held = views.leader().map(leader -> leader.details().getHeldLeases()).orElse(0L);
+    if (held > 0) {
+      findings.add(Cause.LEASES_HELD, List.of(), "Overdue leases: " + held + ".");
     }
     long standbyLag = views.leader().map(leader -> leader.details().getStandbyLagMs()).orElse(0L);
     if (views.leader().filter(leader -> leader.details().getStandbyNeverCaughtUp()).isPresent()) {

@@ -132,6 +132,9 @@ public enum Cause {
   STANDBY_LAGS(
       "This standby cluster is behind its source",
       "Check that the balsactl process which follows the source runs, and read its output."),
+  LEASES_HELD(
+      "An interrupted promotion keeps leases from expiring",
+      "Repeat `balsactl standby promote --planned`. If the former cluster is stopped for good, run `balsactl standby promote --force`."),
   CERTIFICATE_UNUSABLE(
       "A certificate file of MEMBERS can't be loaded",
       "Put a readable certificate and its matching key in place before you restart MEMBERS."),

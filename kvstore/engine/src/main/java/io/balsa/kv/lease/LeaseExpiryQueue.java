@@ -199,6 +199,10 @@ final class LeaseExpiryQueue {
         .toList();
   }
 
+  int countUnattended(long now) {
+    return hold.countUnattended(now);
+  }
+
   int size() {
     return leases.size();
   }

@@ -91,6 +91,11 @@ public final class LeaseFeature implements Feature {
     return lessor.size();
   }
 
+  /** Returns the number of overdue leases that a {@link LeaseHold} keeps while nothing attends it; 0 if this member doesn't lead. */
+  public int unattendedCount() {
+    return lessor.countUnattended();
+  }
+
   /** Returns the number of leases that have expired while this member was the leader. */
   public long expiredCount() {
     return lessor.expiredCount();

@@ -34,6 +34,7 @@ public final class LeaseHold {
   private long grantIndex;
 
   private long roundStart = Long.MIN_VALUE;
+  private long attendedAt;
   private long nextWarning;
 
   LeaseHold() {}
@@ -41,6 +42,7 @@ public final class LeaseHold {
   void onTracked(TrackedLease lease, long now) {
     if (lease.id == ID) {
       grantIndex = lease.grantIndex;
+      attendedAt = now;
       nextWarning = now + WARNING_MILLIS;
     }
   }
@@ -62,6 +64,7 @@ public final class LeaseHold {
     }
     List<TrackedLease> ended = releaseThrough(roundStart);
     roundStart = now;
+    attendedAt = now;
     nextWarning = now + WARNING_MILLIS;
     return ended;
   }
@@ -81,6 +84,11 @@ public final class LeaseHold {
         overdue.stream().takeWhile(lease -> lease.deadline <= deadline).toList();
     released.forEach(overdue::remove);
     return released;
+  }
+
+  /** Returns the number of overdue leases, if no round has ended for a while; otherwise 0. */
+  int countUnattended(long now) {
+    return now - attendedAt >= WARNING_MILLIS ? overdue.size() : 0;
   }
 
   void warnIfUnattended(long now) {

@@ -506,6 +506,12 @@ public final class Lessor implements ApplyListener {
     return expired.sum();
   }
 
+  int countUnattended() {
+    synchronized (lock) {
+      return expiryQueue == null ? 0 : expiryQueue.countUnattended(now());
+    }
+  }
+
   /** Returns the number of tracked leases; 0 if this member doesn't lead. */
   public int size() {
     synchronized (lock) {

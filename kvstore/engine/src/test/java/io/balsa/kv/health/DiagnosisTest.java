@@ -231,6 +231,7 @@ final class DiagnosisTest {
         "1 backup-failing n1",
         s -> s.details(1).getBackupBuilder().setError("denied").setLagMs(90_000));
     row("1 backup-lags n1", s -> s.details(1).getBackupBuilder().setLagMs(90_000));
+    row("1 leases-held", s -> s.details(1).setHeldLeases(2));
     row("1 standby-lags", s -> s.details(1).setStandbyLagMs(Scene.DAY));
     row(
         "1 leader-unstable",

@@ -65,6 +65,14 @@ final class LeaseHoldTest {
   }
 
   @Test
+  void overdueLeasesCountAsUnattendedAfterAMinuteWithoutARound() {
+    renew(LeaseHold.ID, 1_000);
+    assertThat(expiredAt(30_000)).containsExactly(3L);
+    assertThat(queue.countUnattended(60_000)).isZero();
+    assertThat(queue.countUnattended(61_000)).isEqualTo(2);
+  }
+
+  @Test
   void importedLeasesAreNotHeld() {
     queue = lead(0, 0);
     assertThat(expiredAt(60_000)).containsExactly(1L, 2L, 3L);
