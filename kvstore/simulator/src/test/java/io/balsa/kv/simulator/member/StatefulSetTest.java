@@ -87,9 +87,9 @@ final class StatefulSetTest {
 
   @Test
   void archiveOfAnEarlierClusterGivesNoEmptyStore(@TempDir Path first, @TempDir Path second) {
-    store.machines.addBucket("s3://backups/first", ObjectStore.directory(first));
-    store.machines.addBucket("s3://backups/second", ObjectStore.directory(second));
-    set.setFlags("--balsa-backup-url=s3://backups/first");
+    store.machines.addBucket("file:///first", ObjectStore.directory(first));
+    store.machines.addBucket("file:///second", ObjectStore.directory(second));
+    set.setFlags("--balsa-backup-url=file:///first");
     store.scale(1);
     store.world.sleep(MINUTE);
     store.pause();
@@ -99,7 +99,7 @@ final class StatefulSetTest {
     assertThat(store.awaitRefusal(0)).contains("archive holds an earlier cluster");
 
     store.writes = 0;
-    set.setFlags("--balsa-backup-url=s3://backups/second");
+    set.setFlags("--balsa-backup-url=file:///second");
     store.scale(1);
   }
 
