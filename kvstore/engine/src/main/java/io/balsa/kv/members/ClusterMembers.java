@@ -5,7 +5,9 @@ import io.balsa.kv.proto.Member;
 import io.balsa.kv.request.MemberDirectory;
 import io.balsa.kv.request.Replica;
 import io.balsa.raft.model.Membership;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The committed member list, as far as this member knows it. Until the log of a new member has reached the entry that
@@ -33,6 +35,18 @@ public final class ClusterMembers implements MemberDirectory {
     boolean isKnown =
         committed.membership().contains(self.toNodeId()) || committed.wasRemoved(self);
     return isKnown ? committed : atStart;
+  }
+
+  /**
+   * Returns the members of {@link #list}, with the later additions and names in the log. After a restart, a member doesn't know how much of its
+   * log is committed, but a name there proves that its member has run.
+   */
+  List<Member> includingUncommitted() {
+    Map<Long, Member> byId = new LinkedHashMap<>();
+    for (MemberList list : List.of(list(), new MemberList(replica.status().membership()))) {
+      list.members().forEach(member -> byId.put(member.getID(), member));
+    }
+    return List.copyOf(byId.values());
   }
 
   /** Returns the newest list that this member knows to be committed; empty while it knows none. */

@@ -4,11 +4,13 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.call.Fitness;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.members.MembersRequest;
 import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
@@ -70,26 +72,29 @@ public final class PeerPortService {
       if (failure != null) {
         throw new CompletionException(KvException.unwrap(failure).getMessage(), failure);
       }
-      return Bytes.wrap(
-          describe(context.fitness().state() != Fitness.State.STARTING).toByteArray());
+      boolean hasCaughtUp = context.fitness().state() != Fitness.State.STARTING;
+      List<Member> listed =
+          hasCaughtUp || request.getLinearizable()
+              ? members.list().members()
+              : members.includingUncommitted();
+      return Bytes.wrap(describe(listed, hasCaughtUp).toByteArray());
     });
   }
 
   /** Returns this member's own answer, for a caller that knows that it has caught up. */
   public MembersResponse describeCaughtUp() {
-    return describe(true);
+    return describe(members.list().members(), true);
   }
 
-  private MembersResponse describe(boolean hasCaughtUp) {
-    MemberList list = members.list();
+  private MembersResponse describe(List<Member> listed, boolean hasCaughtUp) {
     MembersResponse.Builder answer =
         MembersResponse.newBuilder()
             .setClusterId(context.clusterId())
             .setRaftClusterId(context.node().identity().cluster())
             .setTokenHash(tokenHash)
             .setIsDisplaced(context.fitness().state() == Fitness.State.DISPLACED)
-            .addAllMembers(list.members())
-            .addAllRemovedIds(list.removed().stream().map(MemberId::value).toList());
+            .addAllMembers(listed)
+            .addAllRemovedIds(members.list().removed().stream().map(MemberId::value).toList());
     long revision = context.state().events().currentRevision();
     return (hasCaughtUp || revision > 1 ? answer.setRevision(revision) : answer).build();
   }
