@@ -85,8 +85,8 @@ final class ReadinessGateTest {
 
       assertThat(json.statusCode()).isEqualTo(503);
       assertThat(json.body())
-          .contains("waits for a leader", "balsactl doctor")
-          .doesNotContain("restore");
+          .contains("waits for a leader", "balsactl doctor", "Only if none of them serves")
+          .doesNotContain("balsactl restore", "snapshot restore");
       calls.forEach((name, call) -> {
         assertThat(call.join().getCode()).as(name).isEqualTo(Status.Code.UNAVAILABLE);
         assertThat(call.join().getDescription()).as(name).contains(WAITS);

@@ -16,6 +16,7 @@ import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MemberUpdateRequest;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.KeptData;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.kv.testkit.cluster.Cluster;
@@ -204,7 +205,7 @@ final class SelfRepairTest {
   }
 
   private List<String> directoryWarningsOfARestart() throws Exception {
-    Logger logger = (Logger) LoggerFactory.getLogger(DataDirectory.class);
+    Logger logger = (Logger) LoggerFactory.getLogger(KeptData.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
     logger.setLevel(Level.WARN);

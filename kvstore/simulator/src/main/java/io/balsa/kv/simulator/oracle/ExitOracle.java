@@ -57,6 +57,9 @@ public final class ExitOracle implements Workload, MemberListener {
           .initCause(cause);
     }
     run.reach("exit-" + exit.reason());
+    if (id.isPresent() && isLeftOutOfUpgrade(id.get().toNodeId(), exit)) {
+      run.reach("removed member left out of the upgrade");
+    }
   }
 
   /**
