@@ -118,7 +118,7 @@ public final class HistoryStart {
                 restored));
   }
 
-  /** Returns a command with the rights of whoever has restored the files. Authentication can't be on without the user root. */
+  /** Returns a command with the rights of the operator who restored the files. Authentication can't be on without the user root. */
   KvCommand.Builder commandOfRoot() {
     AuthState auth = member.state().auth();
     KvCommand.Builder command = KvCommand.newBuilder();

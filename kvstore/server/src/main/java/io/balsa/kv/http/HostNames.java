@@ -17,7 +17,7 @@ public final class HostNames {
   /** Sent only by browsers, and only to https URLs and to the loopback host. A page can neither set nor remove it. */
   static final String FETCH_SITE = "sec-fetch-site";
 
-  /** Nobody can register a name below these in the public DNS. */
+  /** Names below these can't be registered in the public DNS. */
   private static final List<String> PRIVATE_DOMAINS =
       List.of(".localhost", ".local", ".internal", ".home.arpa", ".svc");
 

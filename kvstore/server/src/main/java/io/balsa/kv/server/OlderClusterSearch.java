@@ -90,7 +90,7 @@ final class OlderClusterSearch {
             .declared()
             .thenAcceptAsync(
                 evidence -> directory.markDisplaced(raftCluster(), evidence), member.timers());
-    // Nobody calls at the default URL, and pods have their bootstrap record.
+    // No peer calls at the default URL, and pods have their bootstrap record.
     boolean mayBeMissed =
         config.urls().isPeerAdvertised()
             && config.pods().isEmpty()

@@ -52,7 +52,7 @@ final class BackupFlags {
             : () -> {});
   }
 
-  /** Refuses a lone {@code m}, because whoever means months by it would lose all but the last minutes of the archive. */
+  /** Refuses a lone {@code m}, because an operator who means months would lose all but the last minutes of the archive. */
   private static Duration retention(Flags flags) {
     String text = flags.get(RETENTION);
     if (!text.matches("0|([0-9.]+h)?([0-9.]+m)?([0-9.]+m?s)?") || text.matches("[0-9.]+m")) {

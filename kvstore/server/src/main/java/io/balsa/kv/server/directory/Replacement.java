@@ -26,7 +26,7 @@ import java.util.Properties;
 public final class Replacement implements Closeable {
   /*
    * The new files are written to DIR/.restoring, with the log among them, and flushed. The file "plan" in that directory then decides
-   * the replacement. Whoever finds a plan and gets both locks carries it out: the command, or else the member's next start. Each step
+   * the replacement. The process that finds a plan and gets both locks carries it out: the command, or else the member's next start. Each step
    * can be repeated:
    *
    *   SET_ASIDE   move the logs in --wal-dir to WAL/former-TIME, and DIR/member to DIR/former-TIME
