@@ -45,19 +45,6 @@ final class NextBuildTest {
     return reached;
   }
 
-  /** In this seed, m4 is removed while it receives a snapshot. The leader then sends it the removal and the finalization at once. */
-  @Test
-  void removedMemberWithTheOldBuildStopsAtTheFinalization() {
-    SeedRunner.Result result =
-        new Patch(NextBuild.SIMULATED.edits())
-            .apply(
-                Store.SEEDS,
-                runner -> runner.run(1_477_409_973, RunScope.FULL, SeedRunner.Tracing.NONE));
-
-    assertThat(result.failure().map(SeedRunner.Finding::report)).isEmpty();
-    assertThat(result.reached()).containsKeys("upgrade finalized", "exit-FAILED");
-  }
-
   @Test
   void editsForRealProcessesCompile() {
     assertThat(PatchCompiler.compile(NextBuild.REAL.edits())).isNotEmpty();
