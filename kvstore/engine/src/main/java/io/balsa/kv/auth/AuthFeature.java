@@ -10,11 +10,12 @@ import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateMachine;
 import java.time.Instant;
+import java.time.InstantSource;
 
 /** The Auth service, tokens, passwords, and the authentication of calls. Thread-safe. */
 public final class AuthFeature implements Feature {
 
-  private final Tokens tokens;
+  private final SimpleTokens tokens;
   private final UserAuthenticator authenticator;
   private final AuthService service;
   private final LongCalls longCalls;
@@ -28,15 +29,16 @@ public final class AuthFeature implements Feature {
     KvStateMachine state = context.state();
     Passwords passwords =
         new Passwords(context.runtime(), processors, config.bcryptCost(), plan.callsMax());
-    this.tokens = tokens(context, config, plan);
+    AcceptedTokens accepted = tokens(context, config, plan);
+    this.tokens = accepted.simple();
     this.authenticator =
-        new UserAuthenticator(state::auth, tokens, context.router(), config.certificateUsers());
+        new UserAuthenticator(state::auth, accepted, context.router(), config.certificateUsers());
 
     this.service =
         new AuthService(
             context.router(),
             state,
-            tokens,
+            accepted,
             passwords,
             new FailedLogins(context.runtime()::nanoTime),
             new UserLimit(state::auth, smallest::userBytesMax, context.router()::readBarrier));
@@ -66,22 +68,19 @@ public final class AuthFeature implements Feature {
     longCalls.onLogout(token -> tokens.digest(token).equals(end.digest()));
   }
 
-  private static Tokens tokens(MemberContext context, AuthConfig config, MemoryPlan plan) {
-    if (config.jwt().isPresent()) {
-      return new JwtTokens(
-          config.jwt().get(),
-          () -> Instant.ofEpochMilli(context.runtime().currentTimeMillis()),
-          context.runtime()::secureRandom,
-          plan.bytes(MemoryPlan.Part.TOKENS));
-    }
-    return new SimpleTokens(
-        context.router(),
-        () -> context.replica().status().appliedIndex(),
-        config.tokenTtl(),
-        plan.bytes(MemoryPlan.Part.TOKENS),
-        context.memory().rejections(),
-        context.runtime()::nanoTime,
-        context.runtime()::secureRandom);
+  private static AcceptedTokens tokens(MemberContext context, AuthConfig config, MemoryPlan plan) {
+    long bytesOfKind = plan.bytes(MemoryPlan.Part.TOKENS) / (config.jwt().isPresent() ? 2 : 1);
+    InstantSource clock = () -> Instant.ofEpochMilli(context.runtime().currentTimeMillis());
+    return new AcceptedTokens(
+        new SimpleTokens(
+            context.router(),
+            () -> context.replica().status().appliedIndex(),
+            config.tokenTtl(),
+            bytesOfKind,
+            context.memory().rejections(),
+            context.runtime()::nanoTime,
+            context.runtime()::secureRandom),
+        config.jwt().map(jwt -> new JwtTokens(jwt, clock, bytesOfKind)));
   }
 
   public UserAuthenticator authenticator() {

@@ -40,9 +40,11 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.LimitException;
+import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
@@ -53,6 +55,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +67,7 @@ final class AuthService {
 
   private final RequestRouter router;
   private final KvStateMachine state;
-  private final Tokens tokens;
+  private final AcceptedTokens tokens;
   private final Passwords passwords;
   private final FailedLogins failures;
   private final UserLimit limit;
@@ -72,7 +75,7 @@ final class AuthService {
   AuthService(
       RequestRouter router,
       KvStateMachine state,
-      Tokens tokens,
+      AcceptedTokens tokens,
       Passwords passwords,
       FailedLogins failures,
       UserLimit limit) {
@@ -85,7 +88,8 @@ final class AuthService {
   }
 
   void serve(Handlers handlers) {
-    handlers.unary(Rpc.AUTHENTICATE, this::authenticate);
+    handlers.unary(Rpc.AUTHENTICATE, authenticate(tokens::issue));
+    handlers.unary(Rpc.LOG_IN, authenticate(tokens::issueSimple));
     handlers.unary(Rpc.LOG_OUT, this::logOut);
     handlers.unary(Rpc.AUTH_STATUS, this::authStatus);
     handlers.unary(
@@ -117,14 +121,15 @@ final class AuthService {
     handlers.unary(Rpc.ROLE_LIST, this::roleList);
   }
 
-  private CompletableFuture<AuthenticateResponse> authenticate(
-      AuthenticateRequest request, Call call) {
-    return router
-        .readBarrier()
-        .thenCompose(index -> verifyPassword(request, state.auth(), call))
-        .thenCompose(tokens::issue)
-        .thenApply(
-            token -> AuthenticateResponse.newBuilder().setHeader(header()).setToken(token).build());
+  private BiFunction<AuthenticateRequest, Call, CompletableFuture<?>> authenticate(
+      Function<Caller, CompletableFuture<String>> issue) {
+    return (request, call) ->
+        router
+            .readBarrier()
+            .thenCompose(index -> verifyPassword(request, state.auth(), call))
+            .thenCompose(issue)
+            .thenApply(token ->
+                AuthenticateResponse.newBuilder().setHeader(header()).setToken(token).build());
   }
 
   /** Answers for an unknown user, or one without a password, as for a wrong password, to hide which users exist. */
@@ -171,7 +176,9 @@ final class AuthService {
     if (token == null || caller == null) {
       return CompletableFuture.completedFuture(new Done(header()));
     }
-    return propose(KvCommand.newBuilder().setTokenIssue(tokens.end(token).toCommand(caller)));
+    return router
+        .propose(KvCommand.newBuilder().setTokenIssue(tokens.end(token).toCommand(caller)))
+        .thenApply(this::done);
   }
 
   /** Requires no token, because clients call this method to find out whether they must authenticate. */
@@ -310,8 +317,22 @@ final class AuthService {
   private CompletableFuture<Done> propose(KvCommand.Builder command) {
     return limit
         .admit(command.build(), () -> router.propose(command))
-        .thenApply(result -> CommandResults.of(result, CommandDone.class).getHeader())
-        .thenApply(applied -> new Done(router.header(applied.getRevision()).build()));
+        .thenApply(this::done)
+        .thenApply(done -> {
+          // The change may have been admitted before the alarm, and committed after the standby's
+          // last copy.
+          if (state.alarms().isHandedOver()) {
+            throw new CallException(
+                KvError.Code.UNKNOWN,
+                "balsa: a standby cluster has taken over meanwhile, and may lack this change: repeat it there");
+          }
+          return done;
+        });
+  }
+
+  private Done done(KvResult result) {
+    ResponseHeader applied = CommandResults.of(result, CommandDone.class).getHeader();
+    return new Done(router.header(applied.getRevision()).build());
   }
 
   /**

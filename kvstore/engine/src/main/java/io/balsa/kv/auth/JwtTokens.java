@@ -1,6 +1,5 @@
 package io.balsa.kv.auth;
 
-import com.google.protobuf.ByteString;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jwt.JWTClaimsSet;
@@ -8,8 +7,6 @@ import com.nimbusds.jwt.SignedJWT;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.proto.command.Caller;
-import io.balsa.kv.rpc.ClientRejections.Reason;
-import io.balsa.kv.rpc.LimitException;
 import io.balsa.kv.state.auth.AuthState;
 import java.text.ParseException;
 import java.time.Instant;
@@ -19,8 +16,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,16 +27,13 @@ public final class JwtTokens implements Tokens {
    * authentication is disabled. Changes of permissions needn't invalidate tokens, because every call is checked against
    * the current roles.
    *
-   * A random id makes each token unique, so that a logout ends no other login. A member remembers a logout in memory,
-   * until the token expires.
-   *
    * Verified tokens are cached until they expire, because checking a signature takes longer than most calls.
    */
   private static final Logger log = LoggerFactory.getLogger(JwtTokens.class);
   private static final String USER = "username";
   private static final String REVISION = "revision";
 
-  /** The heap size of a cached token without its text and its user. A logout takes less. */
+  /** The heap size of a cached token without its text and its user. */
   private static final int ENTRY_BYTES = 272;
 
   private final JwtConfig config;
@@ -51,16 +43,9 @@ public final class JwtTokens implements Tokens {
   private final AtomicLong cachedBytes = new AtomicLong();
   private final long cacheBytesMax;
 
-  private final Supplier<RandomGenerator> random;
+  private record Verified(Caller caller, Instant expiresAt) {}
 
-  /** The expiry of each token that was logged out, by its digest. */
-  private final Map<ByteString, Long> ended = new ConcurrentHashMap<>();
-
-  private record Verified(Caller caller, Instant expiresAt, ByteString digest) {}
-
-  public JwtTokens(
-      JwtConfig config, InstantSource clock, Supplier<RandomGenerator> random, long cacheBytesMax) {
-    this.random = random;
+  public JwtTokens(JwtConfig config, InstantSource clock, long cacheBytesMax) {
     this.cacheBytesMax = cacheBytesMax;
     this.config = config;
     this.clock = clock;
@@ -68,13 +53,11 @@ public final class JwtTokens implements Tokens {
 
   @Override
   public CompletableFuture<String> issue(Caller caller) {
-    if (config.signer().isEmpty()) {
-      log.warn("rejected a login: this member can't issue tokens without priv-key in --auth-token");
+    if (!canIssue()) {
       return CompletableFuture.failedFuture(KvError.INVALID_AUTH_TOKEN.exception());
     }
     JWTClaimsSet claims =
         new JWTClaimsSet.Builder()
-            .jwtID(Long.toHexString(random.get().nextLong()))
             .claim(USER, caller.getUser())
             .claim(REVISION, caller.getAuthRevision())
             .expirationTime(Date.from(clock.instant().plus(config.ttl())))
@@ -86,6 +69,14 @@ public final class JwtTokens implements Tokens {
       return CompletableFuture.failedFuture(e);
     }
     return CompletableFuture.completedFuture(token.serialize());
+  }
+
+  /** Returns false, and logs the refusal, if only other systems may issue tokens. */
+  boolean canIssue() {
+    if (config.signer().isEmpty()) {
+      log.warn("rejected a login: this member can't issue tokens without priv-key in --auth-token");
+    }
+    return config.signer().isPresent();
   }
 
   @Override
@@ -112,34 +103,6 @@ public final class JwtTokens implements Tokens {
     }
   }
 
-  /** Leaves out the signature, because several signatures can be valid for one token. */
-  @Override
-  public ByteString digest(String token) {
-    String parsed = token.trim(); // As SignedJWT.parse does.
-    return Digests.sha256(parsed.substring(0, Math.max(0, parsed.lastIndexOf('.'))));
-  }
-
-  @Override
-  public TokenEnd end(String token) {
-    forgetExpired();
-    if ((long) ended.size() * ENTRY_BYTES >= cacheBytesMax) {
-      throw new LimitException(Reason.TOO_MANY_TOKENS);
-    }
-    Verified valid = verify(token);
-    return new TokenEnd(valid.digest(), valid.expiresAt().toEpochMilli());
-  }
-
-  @Override
-  public void onEnded(TokenEnd end) {
-    forgetExpired();
-    ended.put(end.digest(), end.expiresMillis());
-  }
-
-  private void forgetExpired() {
-    long now = clock.millis();
-    ended.values().removeIf(expiresMillis -> expiresMillis <= now);
-  }
-
   private Verified verify(String token) {
     Verified cached = verified.get(token);
     if (cached == null) {
@@ -151,7 +114,7 @@ public final class JwtTokens implements Tokens {
       }
       verified.put(token, cached);
     }
-    if (!clock.instant().isBefore(cached.expiresAt()) || ended.containsKey(cached.digest())) {
+    if (!clock.instant().isBefore(cached.expiresAt())) {
       verified.remove(token);
       throw KvError.INVALID_AUTH_TOKEN.exception();
     }
@@ -173,8 +136,7 @@ public final class JwtTokens implements Tokens {
           && expiresAt != null) {
         return new Verified(
             Caller.newBuilder().setUser(user).setAuthRevision(revision).build(),
-            expiresAt.toInstant(),
-            digest(token));
+            expiresAt.toInstant());
       }
     } catch (ParseException | JOSEException e) {
       log.debug("rejected an invalid token", e);

@@ -112,8 +112,8 @@ final class SimpleTokens implements Tokens {
         });
   }
 
-  @Override
-  public void onIssued(TokenIssue issue) {
+  /** Called on the apply thread when any member has issued a token, and again when this member replays its log. */
+  void onIssued(TokenIssue issue) {
     long now = nanoClock.getAsLong();
     Caller caller =
         Caller.newBuilder()
@@ -192,19 +192,23 @@ final class SimpleTokens implements Tokens {
     }
   }
 
-  @Override
-  public ByteString digest(String token) {
+  /** Returns the digest by which the log names a token. The token needn't be valid. */
+  ByteString digest(String token) {
     int dot = token.indexOf('.');
     return Digests.sha256(dot < 0 ? token : token.substring(0, dot));
   }
 
-  @Override
-  public void onEnded(TokenEnd end) {
+  TokenEnd end(String token) {
+    return new TokenEnd(digest(token));
+  }
+
+  /** Called like {@link #onIssued}, when a client has logged out at any member. */
+  void onEnded(TokenEnd end) {
     sessions.remove(end.digest());
   }
 
-  @Override
-  public void onRestored() {
+  /** Called on the apply thread when a snapshot has replaced entries of the log, which may include logouts. */
+  void onRestored() {
     sessions.clear();
     usedBytes = 0;
   }

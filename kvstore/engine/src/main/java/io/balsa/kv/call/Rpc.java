@@ -106,6 +106,7 @@ public enum Rpc {
   LOG_LEVEL("balsa.kv.Admin/LogLevel", ROOT, "balsa/log-level", MAINTENANCE, LOCAL),
   CLAIM_BACKUP("balsa.kv.Admin/ClaimBackup", ROOT, "balsa/claim-backup"),
   FINALIZE_UPGRADE("balsa.kv.Admin/FinalizeUpgrade", ROOT, "balsa/finalize-upgrade"),
+  LOG_IN("balsa.kv.Admin/LogIn", OPEN, "balsa/login"),
   LOG_OUT("balsa.kv.Admin/LogOut", DEFERRED, "balsa/logout"),
 
   FOLLOW("balsa.kv.Standby/Follow", ROOT, ""),

@@ -105,7 +105,7 @@ public final class Engine {
     RequestRouter router =
         new RequestRouter(
             runtime, parts.replica(), parts::headerClusterId, parts.self(), config.requestLimits());
-    this.prefixQuotas = new PrefixQuotas(runtime, state, reads, parts.memory());
+    this.prefixQuotas = new PrefixQuotas(runtime, state, router, reads, parts.memory());
     resources.add("the quotas of prefixes", prefixQuotas::close);
     resources.add("the request router", router::close);
     parts.node().addListener(router::onStatus);
@@ -181,7 +181,7 @@ public final class Engine {
 
   private RequestRouter withAdmission(RequestRouter router, QuotaEnforcer quota) {
     AdmissionControl byState =
-        AdmissionControl.ofState(router::commandBarrier, List.of(quota::checkAlarms, prefixQuotas));
+        AdmissionControl.ofState(router::commandBarrier, quota::checkAlarms).and(prefixQuotas);
     // The disk and the store's quota come last, because they count each command that they admit.
     return router.withAdmission(quota.after(byState.and(AdmissionControl.of(disk::refusal))));
   }

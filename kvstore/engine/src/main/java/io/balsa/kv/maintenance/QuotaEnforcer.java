@@ -86,7 +86,7 @@ public final class QuotaEnforcer {
   public AdmissionControl after(AdmissionControl others) {
     AdmissionControl all = others.and(AdmissionControl.of(this::refusal));
     return config.manualDisarm()
-        ? command -> all.check(command).thenCompose(this::awaitAlarm)
+        ? (command, proposal) -> all.check(command, proposal).thenCompose(this::awaitAlarm)
         : all;
   }
 
@@ -96,9 +96,9 @@ public final class QuotaEnforcer {
         : latestUpdate().thenApply(done -> refusal);
   }
 
-  /** Throws if an alarm or the standby mode forbids the command. An {@link AdmissionControl.StateRule}. */
+  /** Throws if an alarm or the standby mode forbids the command. A rule for {@link AdmissionControl#ofState}. */
   public void checkAlarms(KvCommandOrBuilder command) {
-    Optional<KvError> refusal = state.alarms().refusal(command);
+    Optional<KvError> refusal = state.alarms().proposalRefusal(command);
     if (refusal.isPresent()) {
       throw refusal.get().exception();
     }

@@ -9,6 +9,9 @@ import io.balsa.kv.proto.admin.PrefixUsage;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import io.balsa.kv.request.AdmissionControl;
+import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.request.TryAgainException;
+import io.balsa.kv.request.UnappliedCommands;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.MemoryBudget;
@@ -19,18 +22,31 @@ import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.rows.SeekableKeys;
 import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.ToLongFunction;
 
 /**
  * Rejects the commands that would enlarge a key prefix beyond its quota. A full prefix still accepts deletions, and puts
- * that don't enlarge their keys. Commands in flight aren't counted. Thread-safe.
+ * that don't enlarge their keys. Counts this member's commands in flight, but can't see those of others. Thread-safe.
  */
-public final class PrefixQuotas implements AdmissionControl.StateRule, AutoCloseable {
+public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
+  /*
+   * A command in flight counts with the whole size of its puts, because the values that it replaces may be deleted before it is
+   * applied. That is only an upper bound, so it never causes a refusal: a command that would fit without them waits for them.
+   *
+   * A check first counts its command, then reads the size of the prefix, and then the values. A concurrent command is thus
+   * counted twice at worst, and never missed.
+   */
+
+  /** The pause of a command that waits for those in flight. */
+  private static final Duration PAUSE = Duration.ofMillis(20);
 
   /** The heap of a call that waits for an exact check, without its command. */
   private static final int CHECK_BYTES = 4 << 10;
@@ -38,9 +54,11 @@ public final class PrefixQuotas implements AdmissionControl.StateRule, AutoClose
   private final MemoryBudget waitingChecks;
 
   private final KvStateMachine state;
+  private final RequestRouter router;
   private final Executor reads;
   private final PrefixSizes sizes;
   private final ClientRejections rejections;
+  private final Map<ByteString, UnappliedCommands> inFlight = new ConcurrentHashMap<>();
 
   /**
    * Must be created before entries are applied, and closed before the state.
@@ -48,9 +66,14 @@ public final class PrefixQuotas implements AdmissionControl.StateRule, AutoClose
    * @param reads runs tasks that may wait for the disk
    */
   public PrefixQuotas(
-      RaftRuntime runtime, KvStateMachine state, Executor reads, ClientMemory memory) {
+      RaftRuntime runtime,
+      KvStateMachine state,
+      RequestRouter router,
+      Executor reads,
+      ClientMemory memory) {
 
     this.state = state;
+    this.router = router;
     this.reads = reads;
     this.rejections = memory.rejections();
     this.waitingChecks = new MemoryBudget(memory.requests().bytesMax());
@@ -87,23 +110,19 @@ public final class PrefixQuotas implements AdmissionControl.StateRule, AutoClose
         .toList();
   }
 
+  /** Reads the values that the command replaces only if it wouldn't fit without subtracting them. */
   @Override
-  public void screen(KvCommand.Builder command) {
-    if (!fitsBesideCurrentValues(command)) {
-      throw KvError.PREFIX_QUOTA_EXCEEDED.exception();
+  public CompletableFuture<Optional<KvError>> check(KvCommand.Builder command, Checked proposal) {
+    List<Claim> claims = quotas().isEmpty() ? List.of() : claim(command);
+    if (claims.isEmpty()) {
+      return AdmissionControl.admitted();
     }
-  }
-
-  private boolean fitsBesideCurrentValues(KvCommand.Builder command) {
-    return quotas().isEmpty() || excess(command, key -> 0).isEmpty();
-  }
-
-  /** Fails if the command would exceed a quota. Reads the values that it replaces only if it wouldn't fit without subtracting them. */
-  @Override
-  public CompletableFuture<Void> decide(KvCommand.Builder command) {
-    if (fitsBesideCurrentValues(command)) {
-      return CompletableFuture.completedFuture(null);
+    CompletableFuture<Void> outcome = proposal.outcome();
+    if (claims.stream().allMatch(claim -> claim.bytes <= claim.room() - claim.earlierBytes)) {
+      claims.forEach(claim -> claim.keepUntil(outcome));
+      return AdmissionControl.admitted();
     }
+    claims.forEach(Claim::withdraw);
     KvCommand built = command.build();
     // Reserve memory for the command, which stays in the queue of reads even if its call is
     // cancelled.
@@ -112,13 +131,82 @@ public final class PrefixQuotas implements AdmissionControl.StateRule, AutoClose
       memory.close();
       return CompletableFuture.failedFuture(KvError.TOO_MANY_REQUESTS.exception());
     }
-    // Unlike runAsync, this reports a full queue through the future.
-    return CompletableFuture.completedFuture(built)
-        .thenAcceptAsync(this::checkExactly, reads)
-        .whenComplete((admitted, failure) -> memory.close());
+    return router
+        .commandBarrier()
+        .thenCompose(passed ->
+            router.retrying(
+                PAUSE,
+                // Unlike runAsync, this reports a full queue through the future.
+                () ->
+                    AdmissionControl.admitted()
+                        .thenAcceptAsync(start -> checkExactly(built, outcome), reads)))
+        .whenComplete((admitted, failure) -> memory.close())
+        .thenApply(admitted -> Optional.empty());
   }
 
-  private void checkExactly(KvCommand command) {
+  /**
+   * The whole size of a command's puts to a prefix, which counts as in flight.
+   *
+   * @param earlierBytes the same for the commands that were in flight before it
+   */
+  private record Claim(
+      ByteString prefix,
+      UnappliedCommands counter,
+      long bytes,
+      long earlierBytes,
+      long used,
+      long quota) {
+    long room() {
+      return quota - used;
+    }
+
+    void keepUntil(CompletableFuture<Void> outcome) {
+      counter.removeAfter(bytes, outcome);
+    }
+
+    void withdraw() {
+      counter.remove(bytes);
+    }
+  }
+
+  private List<Claim> claim(KvCommandOrBuilder command) {
+    List<Claim> claims = new ArrayList<>();
+    quotas()
+        .forEach((prefix, quota) -> {
+          long bytes = SpaceCost.ofPuts(command, put -> growth(prefix, put, key -> 0));
+          if (bytes > 0) {
+            UnappliedCommands counter = counterOf(prefix);
+            long earlierBytes = counter.add(bytes);
+            claims.add(new Claim(prefix, counter, bytes, earlierBytes, sizes.bytes(prefix), quota));
+          }
+        });
+    return claims;
+  }
+
+  private UnappliedCommands counterOf(ByteString prefix) {
+    if (!inFlight.containsKey(prefix)) {
+      inFlight.keySet().removeIf(former -> !quotas().containsKey(former));
+    }
+    return inFlight.computeIfAbsent(
+        prefix, added -> new UnappliedCommands(router::readBarrier, PrefixQuotas::mustWait));
+  }
+
+  private static RuntimeException mustWait() {
+    return new TryAgainException(KvError.TOO_MANY_REQUESTS);
+  }
+
+  private void checkExactly(KvCommand command, CompletableFuture<Void> outcome) {
+    List<Claim> claims = claim(command);
+    try {
+      requireRoom(command, claims);
+    } catch (RuntimeException e) {
+      claims.forEach(Claim::withdraw);
+      throw e;
+    }
+    claims.forEach(claim -> claim.keepUntil(outcome));
+  }
+
+  private void requireRoom(KvCommand command, List<Claim> claims) {
     PublishedState now = state.retain();
     try {
       if (now.auth().enabled()) {
@@ -126,10 +214,19 @@ public final class PrefixQuotas implements AdmissionControl.StateRule, AutoClose
         // to a user without permission.
         CommandAuthorizer.check(command, now.auth(), lease -> SeekableKeys.NONE);
       }
-      Optional<Excess> excess = excess(command, key -> currentSize(now.reader(), key));
-      if (excess.isPresent()) {
-        report(excess.get());
-        throw KvError.PREFIX_QUOTA_EXCEEDED.exception();
+      boolean fitsBesideEarlier = true;
+      for (Claim claim : claims) {
+        long growth =
+            SpaceCost.ofPuts(
+                command, put -> growth(claim.prefix, put, key -> currentSize(now.reader(), key)));
+        if (growth > Math.max(0, claim.room())) {
+          report(claim, growth);
+          throw KvError.PREFIX_QUOTA_EXCEEDED.exception();
+        }
+        fitsBesideEarlier &= growth <= Math.max(0, claim.room() - claim.earlierBytes);
+      }
+      if (!fitsBesideEarlier) {
+        throw mustWait();
       }
     } finally {
       now.snapshot().close();
@@ -141,44 +238,25 @@ public final class PrefixQuotas implements AdmissionControl.StateRule, AutoClose
     return PrefixSizes.sizeOf(version == null ? null : reader.keyValue(key, version));
   }
 
-  /** A command's growth that doesn't fit into the quota of a prefix. All sizes are bytes. */
-  private record Excess(ByteString prefix, long growth, long used, long quota) {}
-
-  private Optional<Excess> excess(
-      KvCommandOrBuilder command, ToLongFunction<ByteString> currentSize) {
-    for (Map.Entry<ByteString, Long> quota : quotas().entrySet()) {
-      ByteString prefix = quota.getKey();
-      long growth = SpaceCost.ofPuts(command, put -> growth(prefix, put, currentSize));
-      if (growth <= 0) {
-        continue;
-      }
-      long used = sizes.bytes(prefix);
-      if (growth > quota.getValue() - used) {
-        return Optional.of(new Excess(prefix, growth, used, quota.getValue()));
-      }
-    }
-    return Optional.empty();
-  }
-
-  /** @param currentSize returns the size of a key with its value, or a lower bound */
+  /**
+   * Returns 0 for a put that shrinks its key, because a concurrent one may restore the size without a check.
+   *
+   * @param currentSize returns the size of a key with its value, or a lower bound
+   */
   private static long growth(
       ByteString prefix, PutRequest put, ToLongFunction<ByteString> currentSize) {
     ByteString key = put.getKey();
     return put.getIgnoreValue() || !key.startsWith(prefix)
         ? 0
-        : (long) key.size() + put.getValue().size() - currentSize.applyAsLong(key);
+        : Math.max(0, (long) key.size() + put.getValue().size() - currentSize.applyAsLong(key));
   }
 
-  private void report(Excess excess) {
+  private void report(Claim claim, long growth) {
     rejections.add(
         ClientRejections.Reason.PREFIX_QUOTA,
         () ->
             "rejected a write that would add %d bytes to the prefix '%s', which uses %d of its %d bytes"
-                .formatted(
-                    excess.growth,
-                    TextFormat.escapeBytes(excess.prefix),
-                    excess.used,
-                    excess.quota));
+                .formatted(growth, TextFormat.escapeBytes(claim.prefix), claim.used, claim.quota));
   }
 
   @Override

@@ -106,7 +106,7 @@ public final class RequestRouter implements AutoCloseable {
     this.failed = new LongAdder();
     this.slowReads = new LongAdder();
     this.failedReads = new LongAdder();
-    this.admission = command -> AdmissionControl.admitted();
+    this.admission = (command, proposal) -> AdmissionControl.admitted();
     this.valueCopies =
         new UnappliedCommands(
             this::readBarrier, () -> new TryAgainException(KvError.TOO_MANY_REQUESTS));
@@ -184,7 +184,10 @@ public final class RequestRouter implements AutoCloseable {
       KvCommand.Builder command, Bytes encoded, Function<KvResult, T> response) {
     Proposal<T> proposal = new Proposal<>(command.getBodyCase(), encoded, response);
     var _ =
-        admission.check(command).thenAccept(proposal::start).exceptionally(proposal::onCheckFailed);
+        admission
+            .check(command, proposal)
+            .thenAccept(proposal::start)
+            .exceptionally(proposal::onCheckFailed);
     return proposal;
   }
 
@@ -398,12 +401,16 @@ public final class RequestRouter implements AutoCloseable {
     }
   }
 
-  private final class Proposal<T> extends Request<Outcome<KvResult>, T> {
+  private final class Proposal<T> extends Request<Outcome<KvResult>, T>
+      implements AdmissionControl.Checked {
     private final KvCommand.BodyCase kind;
     private final Bytes command;
     private final Function<KvResult, T> response;
     private ProposalWindow.@Nullable Ticket ticket;
     private @Nullable Runnable freeReservation;
+
+    /** Null unless the admission control waits for it. */
+    private @Nullable CompletableFuture<Void> settled;
 
     Proposal(KvCommand.BodyCase kind, Bytes command, Function<KvResult, T> response) {
       this.kind = kind;
@@ -412,10 +419,25 @@ public final class RequestRouter implements AutoCloseable {
       this.response = response;
     }
 
+    @Override
+    public CompletableFuture<Void> outcome() {
+      if (settled == null) {
+        settled = new CompletableFuture<>();
+      }
+      return settled;
+    }
+
+    private void settle() {
+      if (settled != null) {
+        settled.complete(null);
+      }
+    }
+
     void start(Optional<KvError> refusal) {
       freeReservation = refusal.isPresent() ? null : reserved.tryReserve(kind);
       if (refusal.isPresent()
           || (freeReservation == null && pending.sum() >= limits.proposalsMax())) {
+        settle();
         completeExceptionally(refusal.orElse(KvError.TOO_MANY_REQUESTS).exception());
       } else {
         pending.increment();
@@ -460,6 +482,7 @@ public final class RequestRouter implements AutoCloseable {
     }
 
     @Nullable Void onCheckFailed(Throwable failure) {
+      settle();
       completeExceptionally(KvException.unwrap(failure));
       return null;
     }
@@ -491,6 +514,7 @@ public final class RequestRouter implements AutoCloseable {
     private void onCommitted(KvResult result) {
       Failpoints.at(KvFailpoint.ANSWER_BEFORE);
       release(true);
+      settle();
       T value;
       try {
         value = response.apply(result);
@@ -504,6 +528,9 @@ public final class RequestRouter implements AutoCloseable {
     @Override
     void fail(Throwable cause) {
       release(false);
+      if (settled != null) {
+        settled.completeExceptionally(cause);
+      }
       if (!is(cause, KvError.REQUEST_CANCELED)) {
         failed.increment();
       }

@@ -38,10 +38,26 @@ public final class UnappliedCommands {
     } catch (RuntimeException e) {
       proposal = CompletableFuture.failedFuture(e);
     }
+    removeAfter(cost, proposal);
+    return proposal;
+  }
+
+  /** Counts a command until {@link #remove} or {@link #removeAfter}, and returns the cost of the earlier ones. */
+  public long add(long cost) {
+    releaseUnknown();
+    return unapplied.getAndAdd(cost);
+  }
+
+  /** Stops counting a command that won't be proposed. */
+  public void remove(long cost) {
+    onEnd(cost, true);
+  }
+
+  /** Stops counting a command once the outcome of its proposal is settled. */
+  public void removeAfter(long cost, CompletableFuture<?> proposal) {
     var _ =
         proposal.whenComplete(
             (result, failure) -> onEnd(cost, failure == null || isRefusal(failure)));
-    return proposal;
   }
 
   private static boolean isRefusal(Throwable failure) {

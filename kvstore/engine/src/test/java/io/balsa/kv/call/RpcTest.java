@@ -13,6 +13,7 @@ final class RpcTest {
         .containsExactly(
             Rpc.AUTHENTICATE,
             Rpc.PUBLIC_STATUS,
+            Rpc.LOG_IN,
             Rpc.HEALTH_CHECK,
             Rpc.HEALTH_WATCH,
             Rpc.REFLECTION,

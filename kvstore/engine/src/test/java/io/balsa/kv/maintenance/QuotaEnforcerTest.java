@@ -26,7 +26,6 @@ import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -67,8 +66,7 @@ class QuotaEnforcerTest {
   }
 
   private AdmissionControl admission(QuotaEnforcer quota) {
-    return quota.after(
-        AdmissionControl.ofState(router::commandBarrier, List.of(quota::checkAlarms)));
+    return quota.after(AdmissionControl.ofState(router::commandBarrier, quota::checkAlarms));
   }
 
   @Test
@@ -311,7 +309,7 @@ class QuotaEnforcerTest {
 
   private Optional<KvError> refusal(QuotaEnforcer quota, KvCommand.Builder command) {
     return admission(quota)
-        .check(command)
+        .check(command, CompletableFuture::new)
         .exceptionally(failure -> Optional.of(((KvException) KvException.unwrap(failure)).error()))
         .join();
   }

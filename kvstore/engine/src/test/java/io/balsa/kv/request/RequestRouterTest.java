@@ -23,12 +23,12 @@ import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -214,7 +214,7 @@ final class RequestRouterTest {
     router.close();
     router =
         new RequestRouter(time, replica, () -> 1, new MemberId(2), limits)
-            .withAdmission(command -> check);
+            .withAdmission((command, proposal) -> check);
     CompletableFuture<KvResult> result = propose();
     check.complete(Optional.empty());
 
@@ -236,16 +236,15 @@ final class RequestRouterTest {
   }
 
   @Test
-  void rulesOfTheStateShareOneBarrierAndDecideAfterIt() {
+  void ruleOfTheStateDecidesAfterABarrier() {
     AtomicBoolean isFull = new AtomicBoolean(true);
-    AdmissionControl.StateRule rule =
+    Consumer<KvCommand.Builder> rule =
         command -> {
           if (isFull.get()) {
             throw KvError.NO_SPACE.exception();
           }
         };
-    router =
-        router.withAdmission(AdmissionControl.ofState(router::commandBarrier, List.of(rule, rule)));
+    router = router.withAdmission(AdmissionControl.ofState(router::commandBarrier, rule));
     replica.barriers.add(CompletableFuture.completedFuture(1L));
     failsWith(KvError.NO_SPACE, propose());
 

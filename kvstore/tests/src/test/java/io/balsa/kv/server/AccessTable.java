@@ -88,7 +88,7 @@ final class AccessTable {
         none,
         "MoveLeader ListKeys ClaimBackup FinalizeUpgrade");
     rows("balsa.kv.Admin", Needs.PERMISSION, named, "KeyHistory");
-    rows("balsa.kv.Admin", Needs.NOTHING, none, "PublicStatus");
+    rows("balsa.kv.Admin", Needs.NOTHING, none, "PublicStatus LogIn");
     rows("balsa.kv.Admin", Needs.PERMISSION, none, "Diagnostics");
     rows("balsa.kv.Admin", Needs.PERMISSION, none, "SetLimit ListLimits LogLevel");
     rows("balsa.kv.Standby", Needs.PERMISSION, none, "Follow");

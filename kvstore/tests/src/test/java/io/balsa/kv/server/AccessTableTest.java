@@ -13,6 +13,7 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.AuthEnableRequest;
 import io.balsa.kv.proto.AuthUserChangePasswordRequest;
 import io.balsa.kv.proto.AuthUserDeleteRequest;
+import io.balsa.kv.proto.AuthenticateRequest;
 import io.balsa.kv.proto.LeaseKeepAliveRequest;
 import io.balsa.kv.proto.LeaseKeepAliveResponse;
 import io.balsa.kv.proto.MoveLeaderRequest;
@@ -248,6 +249,12 @@ final class AccessTableTest {
     assertThat(next).isInstanceOf(Status.class).asString().matches(REFUSAL);
   }
 
+  private void logInToLogOut() {
+    var request = AuthenticateRequest.newBuilder().setName("admin").setPassword("pw-admin").build();
+    token = AdminGrpc.newBlockingStub(channel).logIn(request).getToken();
+    client = anonymous.withToken(token);
+  }
+
   private RawCall openWatch() throws Exception {
     RawCall watch = new RawCall(client, WATCH).send(CREATE_WATCH);
     assertThat(watch.next(WATCH_RESPONSE).getCanceled()).isFalse();
@@ -258,6 +265,7 @@ final class AccessTableTest {
   @ValueSource(booleans = {false, true})
   void logoutEndsOnlyItsTokenWithItsStreamsOnAllMembers(boolean isJwt) throws Exception {
     start(2, Loss.LOGGED_OUT, isJwt ? jwt("5m") : "simple");
+    logInToLogOut();
     AuthClient otherLogin = anonymous.as("admin");
     RawCall otherWatch = new RawCall(otherLogin, WATCH).send(CREATE_WATCH);
     assertThat(otherWatch.next(WATCH_RESPONSE).getCanceled()).isFalse();
@@ -272,6 +280,23 @@ final class AccessTableTest {
     for (AuthClient ended : List.of(client, elsewhere)) {
       assertThatThrownBy(() -> put(ended, KEY, KEY)).hasMessageMatching(REFUSAL);
     }
+  }
+
+  @Test
+  void noLogoutIsConfirmedThatARestartWouldUndo() throws Exception {
+    start(1, Loss.LOGGED_OUT, jwt("5m"));
+    assertThatThrownBy(() -> lose(Loss.LOGGED_OUT)).hasMessageContaining("FAILED_PRECONDITION");
+    String signed = token;
+    logInToLogOut();
+    put(client, KEY, KEY);
+    lose(Loss.LOGGED_OUT);
+
+    cluster.member(0).stop();
+    cluster.startAll();
+
+    var restarted = new AuthClient(cluster.member(0).server().channel());
+    assertThatThrownBy(() -> put(restarted.withToken(token), KEY, KEY)).hasMessageMatching(REFUSAL);
+    put(restarted.withToken(signed), KEY, KEY);
   }
 
   @ParameterizedTest

@@ -243,7 +243,8 @@ final class ConsoleViewsTest {
   @Test
   void logOutEndsTheTokenAndTheWatch() throws Exception {
     site.addUser("erin", "READ", "/erin/", "/erin0");
-    site.open(page, "erin", "/watch//erin/").awaitText("Waiting for changes");
+    logIn(site.open(page, "/watch//erin/"), "erin");
+    page.awaitText("Waiting for changes");
     page.run(
         """
         const headers = {Authorization: sessionStorage.getItem('balsa-token')};

@@ -115,6 +115,30 @@ final class EtcdSourceTest {
   }
 
   @Test
+  void blockedSourceRefusesChangesOfUsers() {
+    restore(standby);
+    ctl(standby, "standby promote --planned --from-cluster=" + source.member(0).clientUrl());
+
+    Ctl.expectFailure("corrupt cluster", args(source, "role add late"));
+    assertThat(ctl(source, "role list")).doesNotContain("late");
+  }
+
+  @Test
+  void promotionReportsUsersThatEtcdHasChangedInSpiteOfTheAlarm() throws Exception {
+    atSource.grant(3600);
+    restore(standby);
+    StringWriter out = new StringWriter();
+    Thread command = Ctl.start(InputStream.nullInputStream(), out, args(standby, promote));
+    standby.await(() -> out.toString().contains("keeps them alive"));
+    ctl(source, "alarm disarm"); // etcd needs no such help.
+    ctl(source, "role add late");
+
+    standby.await(() -> out.toString().contains("users or roles have changed"));
+    command.interrupt();
+    command.join();
+  }
+
+  @Test
   void secondStandbyCannotContinueTheSameRevisions() {
     try (Cluster second = TestClusters.stopped(dir.resolve("second"), 1)) {
       restore(standby);

@@ -6,12 +6,16 @@ import static io.balsa.kv.server.MemberClient.rangeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.UncheckedExecutionException;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.DeleteRangeRequest;
+import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseRevokeRequest;
+import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.WatchGrpc;
@@ -35,6 +39,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -97,6 +103,37 @@ final class QuotaTest {
               "balsa_client_rejections_total{reason=\"prefix_quota\"} 3",
               "balsa_prefix_used_bytes{prefix=\"ada/\"} 95",
               "balsa_prefix_quota_bytes{prefix=\"ada/\"} 100");
+    }
+  }
+
+  /** Sends all puts at once, and returns how many succeed. The others must have exceeded the quota. */
+  private static long putAtOnce(MemberClient client, Stream<PutRequest> puts) {
+    var calls = puts.map(KVGrpc.newFutureStub(client.channel())::put).toList();
+    long stored = 0;
+    for (var call : calls) {
+      try {
+        var _ = Futures.getUnchecked(call);
+        stored++;
+      } catch (UncheckedExecutionException e) {
+        assertThat(e).hasMessageContaining(KvError.PREFIX_QUOTA_EXCEEDED.text());
+      }
+    }
+    return stored;
+  }
+
+  @Test
+  void concurrentWritesFillAQuotaExactly() {
+    try (Cluster cluster = TestClusters.start(dir, 1);
+        MemberClient client = new MemberClient(cluster, 0)) {
+      client.setQuota("ada/", 1000);
+      client.put("ada/00", value(94));
+      Stream<PutRequest> updates = Stream.generate(() -> putRequest("ada/00", value(94))).limit(30);
+      Stream<PutRequest> newKeys =
+          IntStream.range(10, 70).mapToObj(key -> putRequest("ada/" + key, value(94)));
+
+      assertThat(putAtOnce(client, Stream.concat(updates, newKeys))).isEqualTo(30 + 9);
+      assertThat(client.kv().range(KeySpan.ofPrefix("ada/").range().build()).getCount())
+          .isEqualTo(10);
     }
   }
 

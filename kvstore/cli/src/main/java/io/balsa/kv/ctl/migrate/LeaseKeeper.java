@@ -59,8 +59,13 @@ final class LeaseKeeper {
     leases.forEach(id -> dueNanos.put(id, System.nanoTime()));
   }
 
-  /** Returns when the hold has ended. */
-  void run(Connections connect, Consumer<String> out) throws InterruptedException {
+  /**
+   * Returns when the hold has ended.
+   *
+   * @param afterRound may examine the source while it runs
+   */
+  void run(Connections connect, Consumer<SourceCluster> afterRound, Consumer<String> out)
+      throws InterruptedException {
     out.accept(
         ("The source still confirms %d leases to their holders, so this command keeps them alive on the new cluster."
                 + " Move the clients, and stop the source. If this command is interrupted, repeat it")
@@ -72,7 +77,7 @@ final class LeaseKeeper {
       String to = connect.promotedUrls().get(other % connect.promotedUrls().size());
       try (SourceCluster source = connect.source().apply(from);
           StandbyCluster promoted = connect.promoted().apply(to)) {
-        if (attend(source, from, promoted)) {
+        if (attend(source, from, promoted, afterRound)) {
           promoted.release(dueNanos.keySet());
           out.accept("Finished: the source confirms no lease any more");
           return;
@@ -90,12 +95,14 @@ final class LeaseKeeper {
   }
 
   /** Runs rounds while this member of the source runs. Returns whether the hold may end. */
-  private boolean attend(SourceCluster source, String url, StandbyCluster promoted)
+  private boolean attend(
+      SourceCluster source, String url, StandbyCluster promoted, Consumer<SourceCluster> afterRound)
       throws InterruptedException {
     while (isRunning(source, url)) {
       if (!runRound(source, promoted)) {
         return true;
       }
+      afterRound.accept(source);
       Pause.of(PAUSE);
     }
     return stopped.containsAll(sources) && System.nanoTime() - stoppedNanos >= stopMinNanos();

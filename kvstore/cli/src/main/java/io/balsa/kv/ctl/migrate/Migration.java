@@ -5,6 +5,7 @@ import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.StoreErrors;
 import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.ctl.client.Invocation;
+import io.balsa.kv.ctl.migrate.SourceCluster.AuthMark;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.state.rows.Alarm;
 import io.grpc.Status;
@@ -57,6 +58,9 @@ final class Migration {
 
   /** Present if the promoted cluster holds leases. It outlasts the attempt that has promoted the cluster. */
   private Optional<LeaseKeeper> keeper = Optional.empty();
+
+  /** The source's users and roles at the promotion, or at their last reported change. etcd's alarm blocks none. */
+  private Optional<AuthMark> copiedAuth = Optional.empty();
 
   /**
    * @param connector creates a client of the member at a URL. The source is checked for each client, so the client must
@@ -113,6 +117,7 @@ final class Migration {
           throw e; // No planned promotion has happened, so the cluster has other data.
         }
         long last = source.revision();
+        copiedAuth = copiedAuth.or(() -> Optional.of(source.authMark()));
         keeper =
             standby.holdsLeases()
                 ? Optional.of(new LeaseKeeper(source, sources, source.leases()))
@@ -123,7 +128,7 @@ final class Migration {
     }
     if (keeper.isPresent()) {
       var connections = new LeaseKeeper.Connections(this::sourceAt, this::standbyAt, standbys);
-      keeper.get().run(connections, line -> say("%s", line));
+      keeper.get().run(connections, this::reportAuthChange, line -> say("%s", line));
     }
   }
 
@@ -143,7 +148,10 @@ final class Migration {
     long start = System.nanoTime();
     source.block(handover);
     checkSuccession(source, standby); // Again, because two promotions may run at the same time.
-    follower.finish();
+    do {
+      copiedAuth = Optional.of(source.authMark());
+      follower.finish();
+    } while (hasAuthChanged(source));
     Set<Long> leases = source.leases();
     boolean needsHold = !leases.isEmpty() && !source.refusesRenewals();
     keeper = needsHold ? Optional.of(new LeaseKeeper(source, sources, leases)) : Optional.empty();
@@ -178,6 +186,7 @@ final class Migration {
   private void compare(SourceCluster source, StandbyCluster standby, long revision) {
     try {
       sayComparison(DataComparison.proveEqual(source, standby, revision), revision);
+      reportAuthChange(source);
     } catch (StatusRuntimeException e) {
       if (!isTemporary(e)) {
         throw e;
@@ -185,6 +194,19 @@ final class Migration {
       say(
           "The data at revision %d wasn't compared again: %s",
           revision, CallFailure.reason(e.getStatus()));
+    }
+  }
+
+  private boolean hasAuthChanged(SourceCluster source) {
+    return copiedAuth.isPresent() && !copiedAuth.get().equals(source.authMark());
+  }
+
+  private void reportAuthChange(SourceCluster source) {
+    if (hasAuthChanged(source)) {
+      copiedAuth = Optional.of(source.authMark());
+      say(
+          "Warning: the source's users or roles have changed since the promotion, and the new cluster lacks"
+              + " this change. Repeat it there");
     }
   }
 

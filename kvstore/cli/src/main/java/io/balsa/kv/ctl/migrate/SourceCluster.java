@@ -31,6 +31,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** The cluster that a standby follows: etcd, or another Balsa cluster. All methods block. */
 final class SourceCluster extends ClusterCalls {
@@ -146,6 +147,20 @@ final class SourceCluster extends ClusterCalls {
       return false;
     } catch (StatusRuntimeException e) {
       return StoreErrors.is(e, KvError.CORRUPT_CLUSTER);
+    }
+  }
+
+  /** All that the API shows of changes of users and roles: the {@link AuthVersion}, or on etcd 3.4 their names. */
+  record AuthMark(Optional<AuthVersion> version, Set<String> users, Set<String> roles) {}
+
+  AuthMark authMark() {
+    try {
+      return new AuthMark(Optional.of(authVersion()), Set.of(), Set.of());
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+        throw e;
+      }
+      return new AuthMark(Optional.empty(), users(), roles());
     }
   }
 

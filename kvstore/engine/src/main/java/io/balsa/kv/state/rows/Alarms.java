@@ -11,8 +11,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The active alarms, whether the cluster is a standby, and the commands that are therefore blocked. The same rules apply
- * when a command is proposed and when it is applied. Immutable.
+ * The active alarms, whether the cluster is a standby, and the commands that are therefore blocked. Immutable.
  */
 public final class Alarms {
   /**
@@ -102,9 +101,22 @@ public final class Alarms {
     if (isStandby) {
       return Optional.of(KvError.STANDBY);
     }
-    return corrupt && active.stream().anyMatch(Alarm::isHandover)
+    return isHandedOver() ? Optional.of(KvError.CORRUPT_CLUSTER) : Optional.empty();
+  }
+
+  /** Whether a planned promotion has blocked this cluster. */
+  public boolean isHandedOver() {
+    return corrupt && active.stream().anyMatch(Alarm::isHandover);
+  }
+
+  /**
+   * Like {@link #refusal}, but also refuses the changes of users and roles that this cluster's successor would lack. That can't be
+   * a rule of the state machine, because members of store version 1 apply them.
+   */
+  public Optional<KvError> proposalRefusal(KvCommandOrBuilder command) {
+    return isHandedOver() && changesAuth(command)
         ? Optional.of(KvError.CORRUPT_CLUSTER)
-        : Optional.empty();
+        : refusal(command);
   }
 
   private static boolean changesAuth(KvCommandOrBuilder command) {

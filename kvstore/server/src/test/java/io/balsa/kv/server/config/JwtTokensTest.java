@@ -34,7 +34,6 @@ import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Date;
-import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,7 +71,7 @@ final class JwtTokensTest {
   }
 
   private static JwtTokens tokens(String options, Clock clock) {
-    return new JwtTokens(parse(options), clock, Random::new, 1 << 10);
+    return new JwtTokens(parse(options), clock, 1 << 10);
   }
 
   private String pem(String name, String label, byte[] content) throws IOException {

@@ -63,6 +63,7 @@ final class Attempts {
                   && rpc != Rpc.CLAIM_BACKUP // It would end the archive's timeline.
                   && rpc != Rpc.FINALIZE_UPGRADE // The workload of upgrades decides when.
                   && rpc != Rpc.LOG_OUT // Visitors share their tokens.
+                  && rpc != Rpc.LOG_IN
                   && rpc != Rpc.AUTHENTICATE
                   && rpc != Rpc.AUTH_STATUS)
           .toList();

@@ -6,6 +6,9 @@ import { link, route } from './route.js';
 
 const TIMEOUT_MS = 15_000;
 
+// Unlike etcd's call, this one always returns a token that can be logged out.
+const LOGIN = 'balsa/login';
+
 // The login lasts as long as this tab.
 const TOKEN = 'balsa-token';
 const NAME = 'balsa-user';
@@ -68,7 +71,7 @@ export function begin(user, token) {
 export const endLogin = (prompt) => replace({ ...login, token: null, prompt });
 
 export async function logIn(name, password) {
-  const { token } = await call('auth/authenticate', { name, password });
+  const { token } = await call(LOGIN, { name, password });
   begin(name, token);
 }
 
@@ -122,7 +125,7 @@ export async function call(path, body, signal, timeoutMs = TIMEOUT_MS) {
   try {
     const answer = await post(path, body, own.token, limited(signal, timeoutMs));
     requireSameCluster(answer);
-    own.hasRead ||= path.startsWith('balsa/');
+    own.hasRead ||= path.startsWith('balsa/') && path !== LOGIN;
     return answer;
   } catch (failure) {
     noticeFailure(failure, own);
