@@ -1,5 +1,6 @@
 package io.balsa.kv.rpc;
 
+import io.balsa.kv.model.UserText;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +34,7 @@ public record ClientId(String name, String host) {
 
   @Override
   public String toString() {
-    String client = name.isEmpty() ? "a client" : "client '" + name + "'";
+    String client = name.isEmpty() ? "a client" : "client '" + UserText.line(name) + "'";
     return client + (host.isEmpty() ? "" : " at " + host);
   }
 }

@@ -4,6 +4,7 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.model.LogLimiter;
 import io.balsa.kv.model.ResponseTooLargeException;
+import io.balsa.kv.model.UserText;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
@@ -104,7 +105,7 @@ public final class ClientRejections {
             LOG.warn(
                 "limit {}: {}. {}{}",
                 reason.label(),
-                event.get(),
+                UserText.line(event.get()),
                 reason.advice,
                 LogLimiter.suffix(omitted)));
   }

@@ -2,6 +2,7 @@ package io.balsa.kv.http;
 
 import io.balsa.kv.call.EncodedRequest;
 import io.balsa.kv.http.json.JsonFramer;
+import io.balsa.kv.model.UserText;
 import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.netty.buffer.ByteBuf;
@@ -427,7 +428,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
     } catch (RuntimeException e) {
       log.error(
           "failed to process an HTTP request to {}; the client receives status 500",
-          exchange.path(),
+          UserText.line(exchange.path()),
           e);
       exchange.respond(
           HttpReply.text(HttpResponseStatus.INTERNAL_SERVER_ERROR, "internal error\n"));

@@ -225,7 +225,7 @@ public final class HttpExchange {
     if (HttpResponseStatus.METHOD_NOT_ALLOWED.equals(reply.status())) {
       response.headers().set(HttpHeaderNames.ALLOW, "GET, HEAD");
     }
-    channel.writeAndFlush(response).addListener(sent -> onEnd.run());
+    afterWrite(channel.writeAndFlush(response), onEnd);
   }
 
   /** Asks the client to send the same request, with its method and body, to another target on this server. */
@@ -261,14 +261,25 @@ public final class HttpExchange {
 
   static CompletableFuture<Void> completionOf(ChannelFuture write) {
     CompletableFuture<Void> accepted = new CompletableFuture<>();
-    write.addListener(written -> {
-      if (written.isSuccess()) {
-        accepted.complete(null);
-      } else {
-        accepted.completeExceptionally(written.cause());
-      }
-    });
+    afterWrite(
+        write,
+        () -> {
+          if (write.isSuccess()) {
+            accepted.complete(null);
+          } else {
+            accepted.completeExceptionally(write.cause());
+          }
+        });
     return accepted;
+  }
+
+  /** A call can end after its port was closed. Its write then fails at once, and no event loop is left to run a listener. */
+  static void afterWrite(ChannelFuture write, Runnable action) {
+    if (write.isDone() && write.channel().eventLoop().isShutdown()) {
+      action.run();
+    } else {
+      write.addListener(written -> action.run());
+    }
   }
 
   public void endStream() {

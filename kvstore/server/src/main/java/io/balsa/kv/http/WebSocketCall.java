@@ -8,7 +8,6 @@ import io.balsa.kv.rpc.MemoryBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
@@ -99,9 +98,12 @@ final class WebSocketCall extends JsonCall {
     if (!status.isOk()) {
       var _ = write(JsonResponses.failureOfStream(status, alloc));
     }
-    socket()
-        .writeAndFlush(new CloseWebSocketFrame(WebSocketCloseStatus.NORMAL_CLOSURE))
-        .addListener(ChannelFutureListener.CLOSE);
+    var sent = socket().writeAndFlush(new CloseWebSocketFrame(WebSocketCloseStatus.NORMAL_CLOSURE));
+    HttpExchange.afterWrite(
+        sent,
+        () -> {
+          var _ = sent.channel().close();
+        });
   }
 
   @Override
