@@ -62,6 +62,9 @@ func (c *cluster) start(i int) {
 		"--listen-peer-urls=" + c.peerURL(i), "--initial-advertise-peer-urls=" + c.peerURL(i),
 		"--initial-cluster=" + strings.Join(all, ",")}
 	flags = append(flags, c.security.flags...)
+	if hasObjects() && c.System.Name == "balsa" {
+		flags = append(flags, "--balsa-peer-compression=auto")
+	}
 	if i >= c.founders {
 		flags = append(flags, "--initial-cluster-state=existing")
 	}

@@ -32,7 +32,7 @@ public final class NettyTransportBuilder {
   private long clientBytesMax = 64L << 20;
   private int ioThreads = 1;
   private boolean reusePort;
-  private Compression compression = Compression.AUTO;
+  private Compression compression = Compression.NEVER;
   private SocketTypes sockets = SocketTypes.best();
   private HostResolver resolver = InetAddress::getByName;
   private UnknownPeerHandler unknownPeers = new UnknownPeerHandler() {};
@@ -159,7 +159,7 @@ public final class NettyTransportBuilder {
     return this;
   }
 
-  /** Sets when entries and snapshots are compressed. The hosts needn't agree. Default {@link Compression#AUTO}. */
+  /** Sets when entries and snapshots are compressed. Both hosts must allow it. Default {@link Compression#NEVER}. */
   public NettyTransportBuilder compression(Compression mode) {
     compression = mode;
     return this;

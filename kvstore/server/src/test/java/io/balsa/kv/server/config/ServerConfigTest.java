@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.kv.maintenance.AutoCompactionConfig;
 import io.balsa.kv.model.UsageException;
 import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
+import io.balsa.raft.transport.netty.Compression;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,6 +56,11 @@ final class ServerConfigTest {
             "--name=kv-0",
             "--initial-advertise-peer-urls=http://kv-0.kv:2380");
     assertThat(pod.raft().bootstrapQuorum()).isEqualTo(BootstrapQuorum.MAJORITY);
+  }
+
+  @Test
+  void compressionNeedsTheOperatorsConsent() {
+    assertThat(config().peerCompression()).isEqualTo(Compression.NEVER);
   }
 
   @Test
