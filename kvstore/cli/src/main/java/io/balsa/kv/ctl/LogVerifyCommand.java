@@ -1,6 +1,7 @@
 package io.balsa.kv.ctl;
 
 import io.balsa.kv.ctl.output.Output;
+import io.balsa.kv.model.MemberId;
 import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.FileLogAudit.Finding;
 import io.balsa.raft.model.GroupId;
@@ -95,7 +96,7 @@ final class LogVerifyCommand implements Callable<Integer> {
           "The log of " + group.id() + " is unreadable after entry " + group.log().lastIndex());
     }
     out.println(
-        "If no other member has the data, make a new cluster from what is readable: balsactl snapshot restore DATA_DIR --data-dir NEW_DIR");
+        "If no other member has the data, make a new cluster from what is readable: balsactl restore DATA_DIR --data-dir DATA_DIR");
   }
 
   static String line(Finding finding) {
@@ -108,7 +109,7 @@ final class LogVerifyCommand implements Callable<Integer> {
         group.id().toString(),
         Long.toString(log.incarnation()),
         Long.toString(log.hardState().term()),
-        log.hardState().votedFor().map(NodeId::value).orElse("-"),
+        log.hardState().votedFor().map(LogVerifyCommand::asPrinted).orElse("-"),
         log.base().last().toString(),
         Long.toString(log.lastIndex()),
         Long.toString(group.entries()),
@@ -128,12 +129,17 @@ final class LogVerifyCommand implements Callable<Integer> {
     fields.put("group", group.id().value());
     fields.put("starts", log.incarnation());
     fields.put("term", log.hardState().term());
-    fields.put("votedFor", log.hardState().votedFor().map(NodeId::value).orElse(""));
+    fields.put("votedFor", log.hardState().votedFor().map(LogVerifyCommand::asPrinted).orElse(""));
     fields.put("baseTerm", log.base().last().term());
     fields.put("baseIndex", log.base().index());
     fields.put("lastIndex", log.lastIndex());
     fields.put("entries", group.entries());
     fields.put("payloadBytes", group.payloadBytes());
     return fields;
+  }
+
+  /** Raft pads the id of a member of the store with zeros, which all other output omits. */
+  private static String asPrinted(NodeId node) {
+    return node.value().matches("[0-9a-f]{16}") ? MemberId.of(node).toString() : node.value();
   }
 }

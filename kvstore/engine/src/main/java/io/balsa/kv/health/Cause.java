@@ -16,7 +16,7 @@ public enum Cause {
       "Stop MEMBERS, and keep all data directories. If a volume wasn't mounted, mount it, and start again. Otherwise, follow 'An empty cluster has stopped' in docs/store/replace-member.md."),
   DATA_DIFFERS(
       "The members' data differs, and writes are refused",
-      "If you have promoted a standby of this cluster, the alarm is intended: move the clients there. Otherwise, replace no member. Stop all, copy their data directories, choose the right one, and restore all members from it with `balsactl snapshot restore DIR`."),
+      "If you have promoted a standby of this cluster, the alarm is intended: move the clients there. Otherwise, replace no member. Stop all, copy their data directories, choose the right one, and run `balsactl restore DIR --balsa-backup-url=off` on its machine (docs/store/restore.md)."),
   CERTIFICATE_EXPIRED(
       "A certificate of MEMBERS has expired, or isn't valid yet",
       "Replace the certificate and key files of MEMBERS; they are reloaded without a restart. Restart no member until then. If the certificate should be valid today, check the clock of MEMBERS."),

@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
  * {@code 3f9a1c22d07b55e1/n1=http://a:2380,n2=http://b:2380/8c1f02aa}. It is no secret. Immutable.
  */
 public record JoinToken(long clusterId, SortedMap<String, List<URI>> peerUrls) {
-  private static final Pattern TEXT = Pattern.compile("(([0-9a-f]{16})/(.+))/([0-9a-f]{8})");
+  private static final Pattern TEXT = Pattern.compile("(([0-9a-f]{1,16})/(.+))/([0-9a-f]{8})");
 
   /** @throws UsageException if the text is no complete token */
   public static JoinToken parse(String text) {
@@ -51,14 +51,15 @@ public record JoinToken(long clusterId, SortedMap<String, List<URI>> peerUrls) {
 
   @Override
   public String toString() {
-    String body =
-        HexFormat.of().toHexDigits(clusterId)
-            + "/"
-            + peerUrls.entrySet().stream()
-                .flatMap(
-                    member -> member.getValue().stream().map(url -> member.getKey() + "=" + url))
-                .collect(Collectors.joining(","));
+    String body = Long.toHexString(clusterId) + "/" + initialCluster();
     return body + "/" + checksum(body);
+  }
+
+  /** Returns the members as a value of {@code --initial-cluster}. */
+  public String initialCluster() {
+    return peerUrls.entrySet().stream()
+        .flatMap(member -> member.getValue().stream().map(url -> member.getKey() + "=" + url))
+        .collect(Collectors.joining(","));
   }
 
   private static String checksum(String body) {

@@ -63,6 +63,6 @@ public final class MemberNames implements NodeNames {
     }
     boolean isAmbiguous =
         present.stream().anyMatch(other -> other.getID() != id && other.getName().equals(name));
-    return isAmbiguous ? name + " (" + digits + ")" : name;
+    return isAmbiguous ? name + " (" + new MemberId(id) + ")" : name;
   }
 }

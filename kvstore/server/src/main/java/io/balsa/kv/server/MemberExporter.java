@@ -55,7 +55,7 @@ public final class MemberExporter {
     if (!end.problems().isEmpty()) {
       throw new StartupException(
           ("the data in %s is damaged: %s. Export another member, or make a cluster from the readable data with"
-                  + " 'balsactl snapshot restore %1$s --data-dir NEW_DIR'")
+                  + " 'balsactl restore %1$s --data-dir %1$s' (docs/store/restore.md)")
               .formatted(UserText.shellWord(dataDir), String.join("; ", end.problems())));
     }
     try (KvStateMachine state = KvStateMachine.open(stateCopy, config)) {

@@ -247,7 +247,7 @@ final class MemberLocation {
         ("%1$s last ran at %2$s, but is now started %3$s. It holds member %4$s of cluster %5$x; if you expect another, mount the right volume."
                 + " If it is still at its old URLs, correct the flag."
                 + " If the member has moved, and its original never runs again, add --balsa-moved-from=%2$s and list the present URLs of all members in --initial-cluster."
-                + " If this is a copy for a separate cluster, add --force-new-cluster, or run 'balsactl snapshot restore %1$s --data-dir NEW_DIR'."
+                + " If this is a copy for a separate cluster, add --force-new-cluster."
                 + " No member outside --initial-cluster was contacted")
             .formatted(
                 UserText.shellWord(directory.path()),

@@ -109,7 +109,7 @@ final class SelfRepair {
     Path files = DataDirectory.filesIn(config.dataDir());
     return new MembersFile(environment.disk(), files, self).list().members().size() > 1
         ? "Keep this directory. " + Fitness.WITHOUT_MAJORITY
-        : "No other member has the data, so make a new cluster from what is readable: 'balsactl snapshot restore %s --data-dir NEW_DIR'"
+        : "No other member has the data, so make a new cluster from what is readable: 'balsactl restore %1$s --data-dir %1$s' (docs/store/restore.md)"
             .formatted(UserText.shellWord(config.dataDir()));
   }
 

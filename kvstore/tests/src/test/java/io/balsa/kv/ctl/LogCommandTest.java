@@ -168,13 +168,9 @@ final class LogCommandTest {
     damageEntry(log, 25);
     List<byte[]> before = contents(log);
     assertThat(Ctl.run("log", "verify", member.toString()).out())
-        .contains("The log of g0 is unreadable after entry 24", "balsactl snapshot restore");
+        .contains("The log of g0 is unreadable after entry 24", "balsactl restore");
     Ctl.expectFailure(
-        "balsactl snapshot restore " + member,
-        "snapshot",
-        "export",
-        "--data-dir=" + member,
-        dir + "/file");
+        "balsactl restore " + member, "snapshot", "export", "--data-dir=" + member, dir + "/file");
 
     assertThat(restoreThrough(24, member))
         .contains("warning: " + log, "may have acknowledged later ones");

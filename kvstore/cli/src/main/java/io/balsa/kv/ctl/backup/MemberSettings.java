@@ -2,14 +2,18 @@ package io.balsa.kv.ctl.backup;
 
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.members.JoinToken;
+import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.directory.FormerMember;
+import io.balsa.kv.server.directory.Replacement;
 import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -68,8 +72,22 @@ final class MemberSettings {
               name.filter(token.peerUrls()::containsKey).filter(_ -> isNamed || own.isEmpty()))
           .orElseThrow(() ->
               new CtlException(
-                  "can't tell which of the members %s this is. If the token is meant for this machine, set --name. Nothing was changed"
-                      .formatted(token.peerUrls())));
+                  "the token is for the members %s, %s. Nothing was changed"
+                      .formatted(token.initialCluster(), mismatch())));
+    }
+
+    private String mismatch() {
+      if (isNamed) {
+        return "and none is named %s. Set --name to the name that this machine has in the token"
+            .formatted(name.orElseThrow());
+      }
+      return peerUrls
+          .map(urls ->
+              "but this member is at %s, so the token may belong to another cluster. If this machine takes the place of a member, set --name to that member's name"
+                  .formatted(urls))
+          .orElse(
+              "and neither the settings nor %s tell which one this is: set --name"
+                  .formatted(dataDir));
     }
   }
 
@@ -103,6 +121,8 @@ final class MemberSettings {
     boolean hasStayed =
         formerUrls.isPresent()
             && formerUrls.map(MemberSettings::parse).equals(urls.map(MemberSettings::parse));
+    Map<String, String> names =
+        hasStayed ? namesByUrl(dir, own.apply("initial-cluster")) : Map.of();
     return new Resolved(
         dir,
         walDir
@@ -111,10 +131,31 @@ final class MemberSettings {
         ownName,
         urls,
         members
-            .or(() -> former.filter(_ -> hasStayed).map(old -> old.voters(ownName.orElseThrow())))
+            .or(() ->
+                former.filter(_ -> hasStayed).map(old -> old.voters(ownName.orElseThrow(), names)))
             .or(() -> own.apply("initial-cluster"))
             .orElse(""),
         name.isPresent());
+  }
+
+  /** Names the members that haven't started since the last restore, and that the directory therefore lists without a name. */
+  private static Map<String, String> namesByUrl(Path dir, Optional<String> initialCluster)
+      throws IOException {
+    Map<String, String> names = new HashMap<>();
+    for (String entry : initialCluster.orElse("").split(",", -1)) {
+      String[] nameAndUrl = entry.strip().split("=", 2);
+      if (nameAndUrl.length == 2) {
+        names.put(nameAndUrl[1], nameAndUrl[0]);
+      }
+    }
+    for (Path earlier : Replacement.listFormer(Disk.ofSystem(), dir)) {
+      FormerMember.find(Disk.ofSystem(), earlier).stream()
+          .flatMap(old -> old.members().members().stream())
+          .filter(MemberList::isStarted)
+          .forEach(
+              member -> member.getPeerURLsList().forEach(url -> names.put(url, member.getName())));
+    }
+    return names;
   }
 
   static boolean isSame(Path one, Path other) {

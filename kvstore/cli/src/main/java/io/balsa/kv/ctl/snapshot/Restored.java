@@ -55,9 +55,8 @@ public record Restored(
         restored.dataDir(), restored.member().describe(), restored.member().clusterId());
     out.printf(
         restored.history() instanceof History.New
-            ? "The %s ends at revision %d. The new cluster begins at a higher one, so clients read their data again%n"
-            : "The %s ends at revision %d, which the new cluster continues%n",
-        source,
+            ? "The restored data ends at revision %d. The new cluster begins at a higher one, so clients read their data again%n"
+            : "The restored data ends at revision %d, which the new cluster continues%n",
         restored.savedRevision());
     restored.formerData().ifPresent(former -> out.println("The former data is kept in " + former));
   }

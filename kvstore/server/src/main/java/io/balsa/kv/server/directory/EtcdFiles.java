@@ -124,7 +124,7 @@ public final class EtcdFiles {
       if (!fingerprint.isEmpty() && !hasLog()) {
         throw new StartupException(
             ("%s is a database of etcd, but its log isn't in %s. Correct --wal-dir, or create a new cluster from the database with"
-                    + " 'balsactl snapshot restore'")
+                    + " 'balsactl restore'")
                 .formatted(database(), walDir()));
       }
       return fingerprint;

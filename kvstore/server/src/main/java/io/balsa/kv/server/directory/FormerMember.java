@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
@@ -60,16 +61,27 @@ public record FormerMember(MemberIdentity identity, MemberList members, Optional
     return members.member(identity.member());
   }
 
-  /** Returns the voters as a value of {@code --initial-cluster}. Ids stand in for names that are missing, repeated or unusual. */
-  public String voters(String ownName) {
+  /**
+   * Returns the voters as a value of {@code --initial-cluster}. Ids stand in for names that are unknown, repeated or unusual.
+   *
+   * @param namesByUrl for the members that have never started
+   */
+  public String voters(String ownName, Map<String, String> namesByUrl) {
     StringJoiner flag = new StringJoiner(",");
     Set<String> names = new HashSet<>(Set.of(ownName));
     for (Member member : members.members()) {
       MemberId id = new MemberId(member.getID());
       boolean isSelf = id.equals(identity.member());
-      boolean isUsable =
-          member.getName().matches("[\\w.-]+") && !isSelf && names.add(member.getName());
-      String name = isSelf ? ownName : isUsable ? member.getName() : id.toString();
+      String known =
+          MemberList.isStarted(member)
+              ? member.getName()
+              : member.getPeerURLsList().stream()
+                  .filter(namesByUrl::containsKey)
+                  .map(namesByUrl::get)
+                  .findFirst()
+                  .orElse("");
+      boolean isUsable = known.matches("[\\w.-]+") && !isSelf && names.add(known);
+      String name = isSelf ? ownName : isUsable ? known : id.toString();
       if (isSelf || !member.getIsLearner()) {
         member.getPeerURLsList().forEach(url -> flag.add(name + "=" + url));
       }

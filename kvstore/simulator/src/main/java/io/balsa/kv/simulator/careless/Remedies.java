@@ -84,8 +84,7 @@ final class Remedies {
             .findFirst();
     if (serving.isPresent() && outsider.isPresent()) {
       joinEmpty(outsider.get(), serving.get());
-    } else if (members.stream()
-        .anyMatch(member -> advises(member, "snapshot restore", "restore.md"))) {
+    } else if (members.stream().anyMatch(member -> advises(member, "restore.md"))) {
       run.check(!backups.isEmpty(), "MinorityHeals", "%s", complaints());
       restore(backups);
     }
