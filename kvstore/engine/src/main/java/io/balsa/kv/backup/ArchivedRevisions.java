@@ -218,7 +218,9 @@ public final class ArchivedRevisions {
   public static long highest(Archive archive) throws IOException {
     long highest = 0;
     for (String id : archive.timelineIds()) {
-      highest = Math.max(highest, lastSaved(archive.read(id)).orElse(0L));
+      TimelineReader timeline = archive.read(id);
+      highest = Math.max(highest, lastSaved(timeline).orElse(0L));
+      highest = Math.max(highest, at(timeline, timeline.end()).orElse(0L));
     }
     return highest;
   }

@@ -94,6 +94,11 @@ public final class ArchivedState implements StateSource {
   }
 
   @Override
+  public boolean knowsLaterHistories() {
+    return true;
+  }
+
+  @Override
   public List<Alarm> alarms() {
     return List.of();
   }

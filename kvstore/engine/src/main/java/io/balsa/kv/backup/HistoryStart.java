@@ -27,7 +27,11 @@ public final class HistoryStart {
   private static final Logger log = LoggerFactory.getLogger(HistoryStart.class);
   private static final Duration RETRY = Duration.ofMillis(100);
 
+  /** How long a member whose clock can't be right leaves the jump to the others. */
+  private static final Duration WRONG_CLOCK_PAUSE = Duration.ofSeconds(5);
+
   private final MemberContext member;
+  private volatile boolean hasPaused;
   private volatile Optional<PendingHistory> found;
 
   public HistoryStart(MemberContext member) {
@@ -74,6 +78,11 @@ public final class HistoryStart {
       // The alarm blocks the jump like all writes, and only a member that serves can disarm it.
       mayServe.complete(null);
       retry.run();
+    } else if (!hasPaused && !FirstRevision.isPlausible(member.runtime().currentTimeMillis())) {
+      hasPaused = true;
+      log.warn(
+          "this machine's clock is wrong: it shows a time before {}", FirstRevision.EARLIEST_TIME);
+      member.timers().schedule(WRONG_CLOCK_PAUSE, () -> attempt(mayServe));
     } else {
       var _ =
           jump(pending.get())

@@ -110,6 +110,11 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
     }
   }
 
+  @Override
+  public long writtenMillis() throws IOException {
+    return Files.getLastModifiedTime(path).toMillis();
+  }
+
   private static void rejectTar(Path path) throws IOException {
     byte[] expected = FIRST_TAR_ENTRY.getBytes(StandardCharsets.US_ASCII);
     try (InputStream in = Files.newInputStream(path)) {

@@ -24,6 +24,16 @@ public interface StateSource {
     return 0;
   }
 
+  /** Whether {@link #highestRevision} also covers the clusters that were restored from this source before. */
+  default boolean knowsLaterHistories() {
+    return false;
+  }
+
+  /** The time at which the source was last written; 0 if it doesn't tell. May be unknown before {@link #createState}. */
+  default long writtenMillis() throws IOException {
+    return 0;
+  }
+
   /** The alarms that a restored cluster must keep, because they are about the data. */
   List<Alarm> alarms() throws IOException;
 

@@ -141,6 +141,20 @@ public final class StateFiles {
     }
   }
 
+  /** Durably removes a {@link PendingHistory}, for a member whose cluster has continued the old revisions without it. */
+  public static void continueHistory(Path dir, KvStateConfig config) {
+    try (OrderedStore store = config.openStore(dir)) {
+      StoreWrites writes = new StoreWrites();
+      try (StoreSnapshot rows = store.snapshot()) {
+        AlarmTable.standby(rows)
+            .flatMap(PendingHistory::of)
+            .ifPresent(_ -> writes.delete(Tables.STANDBY));
+      }
+      store.write(writes);
+      store.flush();
+    }
+  }
+
   /** Returns the archived log entry after which a standby with this state continues; the default instance if there is none. */
   private static StandbyPosition positionOf(OrderedReader rows, AppliedStateRow state) {
     TimelineRow timeline = TimelineTable.load(rows);

@@ -14,6 +14,7 @@ import io.balsa.kv.state.rows.EffectChecksum.Effect;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
+import io.balsa.kv.state.rows.PendingHistory;
 import io.balsa.kv.state.rows.RemovedHistoryRow;
 import io.balsa.kv.state.rows.RemovedTimes;
 import io.balsa.kv.state.rows.Tables;
@@ -65,6 +66,11 @@ public final class StateImporter implements AutoCloseable {
   public void continueAfter(EntryId applied, List<Alarm> alarms) {
     continued = Optional.of(applied);
     alarms.forEach(alarm -> AlarmTable.store(rows, alarm));
+  }
+
+  /** Makes the cluster jump to a higher revision at its first start. */
+  public void awaitNewHistory(PendingHistory mark) {
+    rows.put(Tables.STANDBY, mark.toRow().toByteArray());
   }
 
   /** Sets the {@link StoreVersion} of the state. The default is the first one. */

@@ -36,6 +36,45 @@ final class FirstRevisionTest {
   }
 
   @Test
+  void dailyRestoresAfterAFastClockRiseWithoutOutgrowingIt() {
+    long day = 86_400_000;
+    long highest = FirstRevision.ofNewHistory(1, NOW + 365 * day);
+    for (int days = 1; days <= 5_000; days++) {
+      long first = FirstRevision.ofNewHistory(highest, NOW + days * day);
+      assertThat(first)
+          .isBetween(highest + 1, FirstRevision.ofNewHistory(1, NOW + (days + 500) * day));
+      highest = first + 1_000_000;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1970-01-01T00:01:00Z", "2029-01-01T00:00:00Z"})
+  void thousandsOfRestoresWithAStoppedClockRiseAndFitADouble(Instant clock) {
+    long highest = FirstRevision.ofNewHistory(1, NOW);
+    for (int restore = 0; restore < 5_000; restore++) {
+      long first = FirstRevision.ofNewHistory(highest, clock.toEpochMilli());
+      assertThat(first).isBetween(highest + 1, 1L << 53);
+      highest = first + 1_000_000;
+    }
+  }
+
+  @Test
+  void bootsWithAClockThatWasNeverSetBeginFarApart() {
+    assertThat(FirstRevision.ofNewHistory(4711, 60_000) - FirstRevision.ofNewHistory(4711, 60_001))
+        .matches(distance -> Math.abs(distance) > 1_000_000_000);
+  }
+
+  @Test
+  void timeOfTheRestoreReplacesOnlyAClockThatIsFarBehind() {
+    long known = FirstRevision.knownAt(NOW);
+
+    assertThat(FirstRevision.ofNewHistory(known, 0))
+        .isGreaterThanOrEqualTo(FirstRevision.ofNewHistory(1, NOW));
+    assertThat(FirstRevision.ofNewHistory(known, NOW - 60_000))
+        .isEqualTo(FirstRevision.ofNewHistory(1, NOW - 60_000));
+  }
+
+  @Test
   void revisionHasAtMostFourteenDigitsForDecades() {
     long late = Instant.parse("2056-01-01T00:00:00Z").toEpochMilli();
 

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.state.rows.HistoryPosition;
+import io.balsa.kv.state.rows.PendingHistory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +19,25 @@ final class StateImporterTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
   @TempDir private Path dir;
+
+  @Test
+  void memberThatContinuesTheHistoryAfterAllAcceptsWrites() {
+    try (StateImporter importer = StateImporter.create(dir, KvFixture.CONFIG)) {
+      importer.awaitNewHistory(new PendingHistory(0, 0, false));
+      importer.finish(1, -1, -1);
+    }
+    assertThat(refusesWrites()).isTrue();
+
+    StateFiles.continueHistory(dir, KvFixture.CONFIG);
+
+    assertThat(refusesWrites()).isFalse();
+  }
+
+  private boolean refusesWrites() {
+    try (KvStateMachine state = KvStateMachine.open(dir, KvFixture.CONFIG)) {
+      return state.alarms().isStandby();
+    }
+  }
 
   /** The history is written in batches, and a single value can be larger than a batch. */
   @Test

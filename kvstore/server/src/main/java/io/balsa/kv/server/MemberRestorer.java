@@ -107,11 +107,17 @@ public final class MemberRestorer {
       }
     }
 
-    private History history(StateSource source, int awaitedMembers, boolean isReplacement) {
-      long highest = Math.max(source.highestRevision(), bumpRevision.orElse(0L));
-      return beginsHistory()
-          ? new History.New(new PendingHistory(highest, awaitedMembers, isReplacement))
-          : standby ? new History.Standby() : new History.Continued();
+    private KnownRevisions known(StateSource source) throws IOException {
+      return KnownRevisions.of(source, bumpRevision.orElse(0L));
+    }
+
+    private History history(
+        KnownRevisions known, RaftRuntime runtime, int awaitedMembers, boolean isReplacement) {
+      if (!beginsHistory()) {
+        return standby ? new History.Standby() : new History.Continued();
+      }
+      long highest = known.requireBound(runtime.currentTimeMillis());
+      return new History.New(new PendingHistory(highest, awaitedMembers, isReplacement));
     }
   }
 
@@ -171,7 +177,7 @@ public final class MemberRestorer {
         config,
         source,
         options.progress(),
-        (_, _) ->
+        (_, runtime) ->
             new Founding(
                 new MemberIdentity(
                     clusterId(cluster, source, options),
@@ -179,7 +185,7 @@ public final class MemberRestorer {
                     config.name(),
                     BootstrapInfo.restored(cluster)),
                 MemberList.initial(startedMembers(cluster)),
-                options.history(source, 0, false),
+                options.history(options.known(source), runtime, 0, false),
                 Optional.empty()));
   }
 
@@ -236,12 +242,26 @@ public final class MemberRestorer {
                   .filter(
                       old -> urlsOf(old.members().members()).containsAll(urlsOf(token.members())))
                   .isPresent();
+          KnownRevisions known =
+              withThisMachine(options.known(source), config, source, state, runtime);
           return new Founding(
               identity(token, config.name(), BootstrapInfo.Kind.RESTORED),
               MemberList.initial(self.toBuilder().setName(config.name()).build(), others),
-              options.history(source, servesAlone ? 1 : (others.size() + 1) / 2 + 1, isReplacement),
+              options.history(
+                  known, runtime, servesAlone ? 1 : (others.size() + 1) / 2 + 1, isReplacement),
               others.isEmpty() ? Optional.empty() : Optional.of(token));
         });
+  }
+
+  private KnownRevisions withThisMachine(
+      KnownRevisions known,
+      ServerConfig config,
+      StateSource source,
+      Path state,
+      RaftRuntime runtime)
+      throws IOException {
+    return known.withThisMachine(
+        disk, config, source, state.resolveSibling("abandoned"), runtime.currentTimeMillis());
   }
 
   private static Set<String> urlsOf(List<Member> members) {
@@ -298,18 +318,22 @@ public final class MemberRestorer {
         config,
         source,
         (_, _) -> {},
-        (_, runtime) ->
-            new Founding(
-                new MemberIdentity(
-                    runtime.secureRandom().nextLong(),
-                    new MemberId(self.getID()),
-                    self.getName(),
-                    origin),
-                MemberList.initial(List.of(self)),
-                source.isStandby()
-                    ? new History.Standby()
-                    : new History.New(new PendingHistory(source.highestRevision(), 0, false)),
-                Optional.empty()));
+        (state, runtime) -> {
+          long highest =
+              withThisMachine(KnownRevisions.of(source, 0), config, source, state, runtime)
+                  .highest();
+          return new Founding(
+              new MemberIdentity(
+                  runtime.secureRandom().nextLong(),
+                  new MemberId(self.getID()),
+                  self.getName(),
+                  origin),
+              MemberList.initial(List.of(self)),
+              source.isStandby()
+                  ? new History.Standby()
+                  : new History.New(new PendingHistory(highest, 0, false)),
+              Optional.empty());
+        });
   }
 
   private ServerConfig config(Options options) {

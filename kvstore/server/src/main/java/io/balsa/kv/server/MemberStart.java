@@ -29,6 +29,7 @@ import io.balsa.kv.server.start.StartDecision.Run;
 import io.balsa.kv.server.start.StartFacts;
 import io.balsa.kv.server.start.StartFacts.Answers;
 import io.balsa.kv.server.start.StartRules;
+import io.balsa.kv.state.StateFiles;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.spi.RaftRuntime;
@@ -223,6 +224,9 @@ final class MemberStart {
           // --balsa-moved-from declares is carried out under the new id.
           directory.location().settle(new MemberLocation.Place(listed, "", "").endpoint());
         }
+      } else {
+        // etcd has run on the other members of this restore, so their revisions haven't jumped.
+        StateFiles.continueHistory(directory.state(), config.state());
       }
       directory.changeIdentity(right);
     } catch (IOException e) {

@@ -6,6 +6,7 @@ import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.directory.FileTrees;
+import io.balsa.kv.server.directory.Replacement;
 import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -106,6 +108,23 @@ public final class StoppedMemberState implements StateSource {
 
   /** Creates the state directory. Keeps temporary files next to it. */
   void recoverInto(Path directory, KvStateConfig config) throws IOException {
+    recover(
+        directory,
+        config,
+        state -> {
+          var _ = state.hashOfRows(); // verifies the checksums of all rows
+          state.flush();
+        });
+  }
+
+  /** Returns the highest revision that the directory knows. Leaves an unverified state in {@code scratch}, for the caller to delete. */
+  long readHighestRevision(Path scratch, KvStateConfig config) throws IOException {
+    recover(scratch.resolve("state"), config, _ -> {});
+    return Math.max(applied().revision(), highestRevision());
+  }
+
+  private void recover(Path directory, KvStateConfig config, Consumer<KvStateMachine> last)
+      throws IOException {
     requireMember(disk, dataDir);
     Path scratch = directory.resolveSibling("source");
     try (var _ = DataDirectory.lockForReading(dataDir)) {
@@ -124,8 +143,7 @@ public final class StoppedMemberState implements StateSource {
           throw new DataCorruptionException(String.join("; ", problems));
         }
         endCheck.accept(state.timeline(), state.lastApplied());
-        var _ = state.hashOfRows(); // verifies the checksums of all rows
-        state.flush();
+        last.accept(state);
         applied = state.applied();
         standby = state.standby();
       }
@@ -190,7 +208,7 @@ public final class StoppedMemberState implements StateSource {
 
   /** A restore in place shares RocksDB's immutable files with the former data, so that it needs little room. */
   private void copy(Path from, Path to) throws IOException {
-    boolean isInPlace = to.startsWith(dataDir.toAbsolutePath().normalize());
+    boolean isInPlace = to.startsWith(Replacement.homeOf(dataDir));
     FileTrees.copy(
         disk, from, to, name -> isInPlace && (name.endsWith(".sst") || name.endsWith(".blob")));
   }
@@ -319,6 +337,15 @@ public final class StoppedMemberState implements StateSource {
                 .map(PendingHistory::highestRevision)
                 .orElse(applied().revision() + row.getSafeBump()))
         .orElse(0L);
+  }
+
+  @Override
+  public long writtenMillis() {
+    return timeMillis;
+  }
+
+  boolean isIn(Path directory) {
+    return dataDir.toAbsolutePath().normalize().equals(directory.toAbsolutePath().normalize());
   }
 
   /** Whether the member belongs to a standby cluster. */

@@ -94,7 +94,8 @@ final class RestoreCommandTest {
     Ctl.expectSuccess("restore", first, here, "--name=n2");
 
     String foreign = "--join=" + token(2, "n2=http://127.0.0.1:3");
-    Ctl.expectFailure("set --name", "restore", foreign, here);
+    Ctl.expectFailure("this member is at http://127.0.0.1:2", "restore", foreign, here);
+    Ctl.expectFailure("none is named n3", "restore", foreign, here, "--name=n3");
     Ctl.expectSuccess("restore", foreign, here, "--name=n2");
 
     Ctl.expectFailure("has left", "restore", first, here, "--name=n2");
@@ -117,6 +118,44 @@ final class RestoreCommandTest {
       assertThat(Ctl.expectSuccess("restore", file, dataDir(member)).out())
           .contains("--join", member.peerUrl(), "http://127.0.0.1:1");
     }
+  }
+
+  @Test
+  void repeatedRestoreKeepsTheNamesOfMembersThatHaveNotJoined() {
+    try (Cluster cluster = TestClusters.start(dir.resolve("c"), 2)) {
+      ClusterMember first = cluster.member(0);
+      String file = dir.resolve("backup.db").toString();
+      Ctl.expectSuccess("snapshot", "save", file, "--endpoints=" + first.endpoint());
+      cluster.stopAll();
+      Ctl.expectSuccess("restore", file, dataDir(first));
+
+      assertThat(Ctl.expectSuccess("restore", file, dataDir(first)).out())
+          .contains(cluster.initialCluster());
+    }
+  }
+
+  /** {@code --bump-revision} stands in for a clock that was years ahead. */
+  @Test
+  void restoreBeginsAboveTheDataOfItsMachineWhateverTheClockShows() {
+    try (Cluster cluster = TestClusters.start(dir.resolve("c"), 1)) {
+      ClusterMember member = cluster.member(0);
+      String file = dir.resolve("backup.db").toString();
+      Ctl.expectSuccess("snapshot", "save", file, "--endpoints=" + member.endpoint());
+      long seen = putAfterRestore(member, file, "--bump-revision=900000000000000");
+
+      long second = putAfterRestore(member, file, "-w=json");
+      assertThat(second).isGreaterThan(seen);
+
+      assertThat(putAfterRestore(member, file, "--bump-revision=0")).isLessThan(seen);
+      assertThat(putAfterRestore(member, file, "-w=json")).isGreaterThan(second);
+    }
+  }
+
+  private static long putAfterRestore(ClusterMember member, String file, String option) {
+    member.stop();
+    Ctl.expectSuccess("restore", file, dataDir(member), option);
+    member.start();
+    return put(member, "value");
   }
 
   private static JoinToken token(long cluster, String member) {

@@ -17,6 +17,7 @@ import io.balsa.kv.proto.AuthUserListRequest;
 import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MemberListResponse;
+import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
@@ -145,16 +146,19 @@ final class EtcdConversionTest {
   }
 
   @Test
-  void eachRestoreByEtcdutlGetsItsOwnClusterId() throws IOException {
+  void eachRestoreByEtcdutlGetsItsOwnClusterIdAndRevisions() throws IOException {
     unpack("3.7");
     Trees.copy(dir.resolve("restored"), dir.resolve("again"));
-    assertThat(clusterIdOf("again")).isNotEqualTo(clusterIdOf("restored"));
+    ResponseHeader first = headerOf("restored");
+    ResponseHeader second = headerOf("again");
+    assertThat(second.getClusterId()).isNotEqualTo(first.getClusterId());
+    assertThat(second.getRevision()).isGreaterThan(first.getRevision());
   }
 
-  private long clusterIdOf(String directory) throws IOException {
+  private ResponseHeader headerOf(String directory) throws IOException {
     launch(0, directory).awaitReady();
     try (MemberClient client = new MemberClient(cluster, 0)) {
-      return client.memberList(false).getHeader().getClusterId();
+      return client.maintenance().hashKV(HashKVRequest.getDefaultInstance()).getHeader();
     } finally {
       cluster.stopAll();
     }

@@ -10,6 +10,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -63,6 +66,19 @@ final class MemberRestorerTest {
     anyway[restore.length] = "--skip-hash-check";
     assertThat(Ctl.expectSuccess(anyway).err()).contains("warning: not verifying the hash");
     assertThat(target).isNotEmptyDirectory();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"restore", "snapshot restore"})
+  void clockBeforeTheSourceIsRefusedUnlessTheRevisionIsGiven(String command) throws IOException {
+    Path snapshot = snapshotOfEtcd();
+    Files.setLastModifiedTime(snapshot, FileTime.from(Instant.now().plus(Duration.ofDays(30))));
+    Path target = parent.resolve("data");
+    String line = "%s %s --data-dir=%s".formatted(command, snapshot, target);
+
+    Ctl.expectFailure("this machine's clock shows", line.split(" "));
+    assertThat(target).doesNotExist();
+    Ctl.expectSuccess((line + " --bump-revision=1").split(" "));
   }
 
   /** The directory may be a mount point, or belong to another user. */

@@ -14,6 +14,7 @@ import io.balsa.kv.snapshot.StateSource.Progress;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateImporter;
 import io.balsa.kv.state.rows.Alarm;
+import io.balsa.kv.state.rows.PendingHistory;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
@@ -160,8 +161,11 @@ public final class StoppedMember implements AutoCloseable {
    * derives the id from the flags, so the cluster before the restore usually had the same one, with a higher term.
    */
   public long clusterId() {
-    boolean isUnusedRestore = wal.term() <= 1 && wal.snapshotIndex() > 0;
-    return isUnusedRestore ? RestoredClusterId.partial(wal.clusterId()) : wal.clusterId();
+    return isUnusedRestore() ? RestoredClusterId.partial(wal.clusterId()) : wal.clusterId();
+  }
+
+  private boolean isUnusedRestore() {
+    return wal.term() <= 1 && wal.snapshotIndex() > 0;
   }
 
   public MemberId id() {
@@ -186,12 +190,16 @@ public final class StoppedMember implements AutoCloseable {
     return wal.lastIndex() - applied.index();
   }
 
-  /** Creates a durable state in a new directory. Blocks. */
+  /** Creates a durable state in a new directory. That of a restore that has never had an election begins a new history. Blocks. */
   public void writeState(Path directory, KvStateConfig config, Progress progress)
       throws IOException {
     try (StateImporter state = StateImporter.create(directory, config)) {
       state.continueAfter(
           applied, database.readAlarms().stream().filter(Alarm::isSupported).toList());
+      if (isUnusedRestore()) {
+        // The mark is the same on all members that have the partial id.
+        state.awaitNewHistory(new PendingHistory(0, 0, false));
+      }
       EtcdImport.run(database, state, progress);
     }
   }

@@ -129,6 +129,12 @@ public final class Replacement implements Closeable {
         .toList();
   }
 
+  /** Returns the absolute path of the data directory that has set this one aside, or else of this one. */
+  public static Path homeOf(Path dataDir) {
+    Path dir = dataDir.toAbsolutePath().normalize();
+    return String.valueOf(dir.getFileName()).startsWith(FORMER) ? dir.resolveSibling("") : dir;
+  }
+
   /** Discards the files and the plan of an earlier attempt, and returns an empty data directory for the new files. */
   public Path stage() throws IOException {
     requireOneVolume();
