@@ -1,5 +1,6 @@
 package io.balsa.kv.backup;
 
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
@@ -86,6 +87,16 @@ public final class ArchivedState implements StateSource {
   public String hash() {
     Checkpoint end = reached().checkpoint();
     return timeline.id() + "/" + end.index() + "/" + end.hash();
+  }
+
+  /** The archive names only the cluster that has written the timeline. */
+  @Override
+  public DataOrigin origin() {
+    try {
+      return DataOrigin.OWN.ofCopyFrom(timeline.head().cluster());
+    } catch (IOException damaged) {
+      return DataOrigin.UNDATED; // The replay needs no head.
+    }
   }
 
   @Override

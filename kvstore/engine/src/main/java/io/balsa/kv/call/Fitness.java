@@ -20,7 +20,7 @@ public final class Fitness {
       "Run 'balsactl doctor' with the endpoints of all members. Only if none of them serves, see docs/store/restore.md";
 
   private static final String AFTER_DISPLACEMENT =
-      ". Stop the members that report this, and keep all data directories. Mount any missing volume, or follow 'An empty cluster has stopped' in docs/store/replace-member.md";
+      ". Stop the members that report this, and keep all data directories. Mount any missing volume. After a restore, run its 'balsactl restore --join' on these members. Otherwise, follow 'An empty cluster has stopped' in docs/store/replace-member.md";
 
   /** The states of a member. It never returns to {@link #STARTING}. */
   public enum State {

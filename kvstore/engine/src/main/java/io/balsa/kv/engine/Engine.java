@@ -191,6 +191,7 @@ public final class Engine {
     return new MemberContext(
         parts.self(),
         parts.clusterId(),
+        parts.origin(),
         parts.runtime(),
         parts.runtime().lane("kv-timers"),
         parts.state(),

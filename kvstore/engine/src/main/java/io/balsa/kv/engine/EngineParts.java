@@ -4,6 +4,7 @@ import io.balsa.kv.admin.LogControl;
 import io.balsa.kv.load.FolderCounters;
 import io.balsa.kv.maintenance.Volume;
 import io.balsa.kv.members.MemberList;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.RestoredClusterId;
 import io.balsa.kv.proto.admin.Observations;
@@ -39,6 +40,7 @@ import java.util.function.Supplier;
 public record EngineParts(
     MemberId self,
     long clusterId,
+    DataOrigin origin,
     MemberList known,
     RaftRuntime runtime,
     int processors,

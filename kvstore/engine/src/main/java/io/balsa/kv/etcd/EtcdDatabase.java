@@ -8,6 +8,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.balsa.kv.etcd.EtcdSchema.RevisionKey;
 import io.balsa.kv.etcd.bbolt.BboltCursor;
 import io.balsa.kv.etcd.bbolt.BboltFile;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.AlarmMember;
 import io.balsa.kv.proto.KeyValue;
@@ -216,6 +217,14 @@ public final class EtcdDatabase {
     return isWrittenByEtcd()
         ? StoreVersion.FIRST
         : Math.max(StoreVersion.FIRST, (int) metaNumber(EtcdSchema.STORE_VERSION));
+  }
+
+  /** Returns where the saved data began, even if etcd has run on the database since. */
+  DataOrigin readOrigin() throws IOException {
+    byte[] value = value(EtcdSchema.META, EtcdSchema.DATA_ORIGIN);
+    return value == null || value.length < Long.BYTES
+        ? DataOrigin.UNDATED
+        : new DataOrigin(ByteBuffer.wrap(value).getLong());
   }
 
   /** Returns Balsa's row of the archive's timeline. Empty if etcd has run on the database since. */

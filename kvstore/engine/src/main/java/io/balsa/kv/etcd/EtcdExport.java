@@ -6,6 +6,7 @@ import com.google.protobuf.CodedOutputStream;
 import io.balsa.kv.etcd.EtcdSchema.RevisionKey;
 import io.balsa.kv.etcd.bbolt.BboltBucket;
 import io.balsa.kv.etcd.bbolt.BboltEntry;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.etcd.Lease;
@@ -58,7 +59,8 @@ public final class EtcdExport {
   }
 
   /** Returns the buckets in ascending order of their names. */
-  public static List<BboltBucket> buckets(PublishedState state, List<Member> members) {
+  public static List<BboltBucket> buckets(
+      PublishedState state, List<Member> members, DataOrigin origin) {
     EtcdExport export = new EtcdExport(state);
     return List.of(
         export.alarms(),
@@ -70,7 +72,7 @@ public final class EtcdExport {
         export.leases(),
         members(members),
         BboltBucket.of(EtcdSchema.MEMBERS_REMOVED, List.of()),
-        export.meta());
+        export.meta(origin));
   }
 
   private BboltBucket alarms() {
@@ -190,7 +192,7 @@ public final class EtcdExport {
             .toList());
   }
 
-  private BboltBucket meta() {
+  private BboltBucket meta(DataOrigin origin) {
     List<BboltEntry> entries = new ArrayList<>();
     entries.add(entry(EtcdSchema.CONSISTENT_INDEX, bytes(state.state().applied().index())));
     entries.add(entry(EtcdSchema.TERM, bytes(state.state().applied().term())));
@@ -211,6 +213,9 @@ public final class EtcdExport {
         .ifPresent(row -> entries.add(entry(EtcdSchema.LIMITS, row)));
     if (state.state().version() > StoreVersion.FIRST) {
       entries.add(entry(EtcdSchema.STORE_VERSION, bytes(state.state().version())));
+    }
+    if (!origin.equals(DataOrigin.UNDATED)) {
+      entries.add(entry(EtcdSchema.DATA_ORIGIN, bytes(origin.raftCluster())));
     }
     return sorted(EtcdSchema.META, entries);
   }

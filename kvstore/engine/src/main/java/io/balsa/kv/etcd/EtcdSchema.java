@@ -59,6 +59,9 @@ public final class EtcdSchema {
   /** Balsa's own key for the store version, which etcd ignores. A state of the first version has no such key. */
   static final String STORE_VERSION = "balsaStoreVersion";
 
+  /** Balsa's own key for the Raft cluster in which the data began, which etcd ignores. */
+  static final String DATA_ORIGIN = "balsaDataOrigin";
+
   public static final String STORAGE_VERSION = "storageVersion";
   public static final String CLUSTER_VERSION = "clusterVersion";
   public static final String AUTH_ENABLED = "authEnabled";

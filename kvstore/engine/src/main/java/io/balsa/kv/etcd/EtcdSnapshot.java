@@ -2,6 +2,7 @@ package io.balsa.kv.etcd;
 
 import io.balsa.kv.etcd.bbolt.BboltException;
 import io.balsa.kv.etcd.bbolt.BboltFile;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.snapshot.SnapshotException;
@@ -175,6 +176,11 @@ public final class EtcdSnapshot implements StateSource, AutoCloseable {
         database.isWrittenByEtcd()
             ? "etcd " + database.readVersion().orElse("before 3.5")
             : "Balsa");
+  }
+
+  @Override
+  public DataOrigin origin() throws IOException {
+    return reading(database::readOrigin);
   }
 
   /** Returns the CORRUPT alarms. Alarms of type NOSPACE are about the disks of the old members. */

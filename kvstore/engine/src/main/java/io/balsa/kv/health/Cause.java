@@ -13,7 +13,7 @@ public enum Cause {
   // Faults that stop a member or the writes.
   EMPTY_CLUSTER(
       "The cluster of MEMBERS began empty in the place of an older one, and has stopped serving",
-      "Stop MEMBERS, and keep all data directories. If a volume wasn't mounted, mount it, and start again. Otherwise, follow 'An empty cluster has stopped' in docs/store/replace-member.md."),
+      "Stop MEMBERS, and keep all data directories. If a volume wasn't mounted, mount it, and start again. If you have restored another member, run the `balsactl restore --join` that it has printed on MEMBERS. Otherwise, follow 'An empty cluster has stopped' in docs/store/replace-member.md."),
   DATA_DIFFERS(
       "The members' data differs, and writes are refused",
       "If you have promoted a standby of this cluster, the alarm is intended: move the clients there. Otherwise, replace no member. Stop all, copy their data directories, choose the right one, and run `balsactl restore DIR --balsa-backup-url=off` on its machine (docs/store/restore.md)."),

@@ -8,6 +8,7 @@ import io.balsa.kv.call.StreamCall;
 import io.balsa.kv.call.StreamPump;
 import io.balsa.kv.etcd.EtcdExport;
 import io.balsa.kv.etcd.bbolt.BboltEncoder;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.MemberDirectory;
@@ -19,6 +20,7 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.PublishedState;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 
 /**
  * Sends snapshots to clients, with all writes that were acknowledged before the call. Snapshots have their own threads: a snapshot
@@ -30,6 +32,7 @@ final class SnapshotStreams implements AutoCloseable {
   private final KvStateMachine state;
   private final MemberDirectory members;
   private final RequestRouter router;
+  private final Supplier<DataOrigin> origin;
 
   /** One more thread than snapshots, so that a further request is refused at once. */
   private final Scheduler threads;
@@ -40,6 +43,7 @@ final class SnapshotStreams implements AutoCloseable {
     this.members = member.members();
     this.state = member.state();
     this.router = member.router();
+    this.origin = () -> member.origin().ofCopyFrom(member.node().identity().cluster());
     this.threads = Scheduler.ofThreads(member.runtime(), "kv-snapshot", OPEN_MAX + 1);
     this.snapshots =
         new OpenSnapshots(OPEN_MAX, member.runtime()::nanoTime, state.space()::removedBytes);
@@ -76,7 +80,8 @@ final class SnapshotStreams implements AutoCloseable {
     try {
       BboltEncoder database =
           BboltEncoder.measure(
-              EtcdExport.buckets(now, members.members()), () -> failIfCancelled(call));
+              EtcdExport.buckets(now, members.members(), origin.get()),
+              () -> failIfCancelled(call));
       return new SnapshotSource(
           database.open(),
           database.bytes(),

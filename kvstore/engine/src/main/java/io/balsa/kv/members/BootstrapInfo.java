@@ -1,17 +1,25 @@
 package io.balsa.kv.members;
 
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.Member;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
  * How a member joined its cluster, and the members that it knew when its data directory was created. This information
  * is used until the member's log contains a member list. Immutable.
+ *
+ * @param restoredOn the member whose restore has printed the {@link JoinToken} that this one has followed
  */
-public record BootstrapInfo(Kind kind, SortedMap<MemberId, List<String>> peerUrls) {
+public record BootstrapInfo(
+    Kind kind,
+    SortedMap<MemberId, List<String>> peerUrls,
+    DataOrigin data,
+    Optional<MemberId> restoredOn) {
   /** The way a member joined. The names are part of the identity file's format. */
   public enum Kind {
     /** The member is an initial member of a bootstrapped cluster. */
@@ -22,14 +30,18 @@ public record BootstrapInfo(Kind kind, SortedMap<MemberId, List<String>> peerUrl
     RESTORED,
     /** An earlier build was interrupted during {@code --force-new-cluster}; the Raft log may still contain the old membership. */
     FORCING,
-    /** {@code --force-new-cluster} has completed, and the member hasn't been started without this flag since then. */
+    /** {@code --force-new-cluster} has completed, or was ignored after a restore. The member hasn't been started without it since. */
     FORCED,
-    /** {@code --force-new-cluster} has completed, and the member has since been started without this flag. */
+    /** The member was {@link #FORCED} or {@link #RESTORED}, and has since been started without the flag. */
     SETTLED
   }
 
   public BootstrapInfo {
     peerUrls = Collections.unmodifiableSortedMap(new TreeMap<>(peerUrls));
+  }
+
+  public BootstrapInfo(Kind kind, SortedMap<MemberId, List<String>> peerUrls) {
+    this(kind, peerUrls, DataOrigin.OWN, Optional.empty());
   }
 
   public static BootstrapInfo initial(InitialCluster cluster) {
@@ -51,11 +63,12 @@ public record BootstrapInfo(Kind kind, SortedMap<MemberId, List<String>> peerUrl
     return new BootstrapInfo(Kind.RESTORED, initial(cluster).peerUrls());
   }
 
-  /** Returns a copy that contains only this member and the given kind of origin. */
-  public BootstrapInfo only(MemberId self, Kind newKind) {
-    SortedMap<MemberId, List<String>> own = new TreeMap<>(peerUrls);
-    own.keySet().retainAll(List.of(self));
-    return new BootstrapInfo(newKind, own);
+  public BootstrapInfo with(Kind newKind) {
+    return new BootstrapInfo(newKind, peerUrls, data, restoredOn);
+  }
+
+  public BootstrapInfo with(DataOrigin newData) {
+    return new BootstrapInfo(kind, peerUrls, newData, restoredOn);
   }
 
   public boolean isFounder() {

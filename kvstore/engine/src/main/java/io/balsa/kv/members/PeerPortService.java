@@ -91,6 +91,7 @@ public final class PeerPortService {
         MembersResponse.newBuilder()
             .setClusterId(context.clusterId())
             .setRaftClusterId(context.node().identity().cluster())
+            .setDataOrigin(context.origin().raftCluster())
             .setTokenHash(tokenHash)
             .setIsDisplaced(context.fitness().state() == Fitness.State.DISPLACED)
             .addAllMembers(listed)

@@ -1,5 +1,6 @@
 package io.balsa.kv.members;
 
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.members.MembersResponse;
@@ -43,10 +44,7 @@ public record Seniority(MembersResponse own, MemberId self, String token, boolea
       return isOlder(other) || (ranThere && !ranHere && mayBeOlder(other));
     }
     // A restore, a forced cluster or a conversion has given the other cluster new ids.
-    return isMeantFor(other)
-        && (ranThere
-            ? isOlder(other) && !mayBeOwnSnapshot(witness)
-            : isEmpty(own) && hasData(other) && (isOlder(other) || beganWithData(other)));
+    return isOlder(other) && hasSameToken(other) && (listsUs(other) || isRestoredAmongUs(other));
   }
 
   private boolean isEvidence(Witness witness) {
@@ -60,12 +58,11 @@ public record Seniority(MembersResponse own, MemberId self, String token, boolea
         && !own.getRemovedIdsList().contains(MemberId.ofInitial(witness.peerUrls(), token).value());
   }
 
-  /** A cluster without a date stems from an earlier release, or from data that no majority has started yet. */
+  /** Compares the age of the data, so a restore of this cluster's own data is never older, whatever the clocks say. */
   private boolean isOlder(MembersResponse other) {
-    return founding(own)
-        .filter(ours ->
-            founding(other).map(theirs -> theirs.unixSeconds() < ours.unixSeconds()).orElse(true))
-        .isPresent();
+    return new DataOrigin(other.getDataOrigin())
+        .ofCopyFrom(other.getRaftClusterId())
+        .isOlderThan(own.getRaftClusterId());
   }
 
   /** Lets the data decide where the dates are missing, or contradict the member lists because a clock was wrong. */
@@ -74,29 +71,34 @@ public record Seniority(MembersResponse own, MemberId self, String token, boolea
         && (other.hasRevision() ? other.getRevision() >= own.getRevision() : isEmpty(own));
   }
 
-  /**
-   * Returns whether the witness may be a further member that was mistakenly restored from a snapshot of this cluster. Such data has no
-   * date, and its list names all members as if they had run.
-   */
-  private boolean mayBeOwnSnapshot(Witness witness) {
-    return witness.cluster().getRaftClusterId() == 0
-        && witness.cluster().getRevision() <= own.getRevision()
-        && findAt(own, witness.peerUrls()).filter(this::stemsFromToken).isEmpty();
-  }
-
-  /**
-   * Returns whether this cluster's flags are those of the other one: it lists all members that have run here, and the operator hasn't
-   * chosen another token. Members that have joined often lack the token, so their flags show nothing.
-   */
-  private boolean isMeantFor(MembersResponse other) {
+  /** Members that have joined often lack the token, so their flags show nothing. */
+  private boolean hasSameToken(MembersResponse other) {
     return isFounder
         && own.getMembersList().stream().filter(this::isSelf).anyMatch(this::stemsFromToken)
-        && findSelf(other).isPresent()
-        && own.getMembersList().stream()
-            .filter(MemberList::isStarted)
-            .allMatch(member -> findAt(other, member.getPeerURLsList()).isPresent())
         && (other.getTokenHash() == own.getTokenHash()
             || other.getMembersList().stream().anyMatch(this::stemsFromToken));
+  }
+
+  /** A place that was only added may be a mistyped address, which must not stop a store with data. */
+  private boolean listsUs(MembersResponse other) {
+    return findSelf(other)
+            .filter(there ->
+                MemberList.isStarted(there)
+                    || JoinToken.hasNamed(other.getClusterId(), there)
+                    || (isEmpty(own) && hasData(other)))
+            .isPresent()
+        && own.getMembersList().stream()
+            .filter(MemberList::isStarted)
+            .allMatch(member -> findAt(other, member.getPeerURLsList()).isPresent());
+  }
+
+  /** A forced cluster lists only the survivor, which is an initial member of this one. */
+  private boolean isRestoredAmongUs(MembersResponse other) {
+    return other.getDataOrigin() != 0
+        && other.getMembersCount() > 0
+        && other.getMembersList().stream()
+            .allMatch(member ->
+                findAt(own, member.getPeerURLsList()).filter(this::stemsFromToken).isPresent());
   }
 
   private boolean stemsFromToken(Member member) {
@@ -130,10 +132,6 @@ public record Seniority(MembersResponse own, MemberId self, String token, boolea
 
   private static boolean hasData(MembersResponse cluster) {
     return cluster.getRevision() > 1;
-  }
-
-  private static boolean beganWithData(MembersResponse cluster) {
-    return founding(cluster).filter(founding -> !founding.isBlank()).isPresent();
   }
 
   private static Optional<Founding> founding(MembersResponse cluster) {

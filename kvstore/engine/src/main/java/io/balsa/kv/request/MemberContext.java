@@ -2,6 +2,7 @@ package io.balsa.kv.request;
 
 import io.balsa.kv.call.Fitness;
 import io.balsa.kv.load.LoadMeter;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.ClientMemory;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public record MemberContext(
     MemberId self,
     long clusterId,
+    DataOrigin origin,
     RaftRuntime runtime,
     Lane timers,
     KvStateMachine state,

@@ -1,5 +1,6 @@
 package io.balsa.kv.snapshot;
 
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.raft.spi.RaftRuntime;
@@ -32,6 +33,11 @@ public interface StateSource {
   /** The time at which the source was last written; 0 if it doesn't tell. May be unknown before {@link #createState}. */
   default long writtenMillis() throws IOException {
     return 0;
+  }
+
+  /** Where the data began; never {@link DataOrigin#OWN}. */
+  default DataOrigin origin() throws IOException {
+    return DataOrigin.UNDATED;
   }
 
   /** The alarms that a restored cluster must keep, because they are about the data. */

@@ -7,6 +7,7 @@ import io.balsa.kv.etcd.EtcdSchema.RevisionKey;
 import io.balsa.kv.etcd.bbolt.BboltChecker;
 import io.balsa.kv.etcd.bbolt.BboltChecker.Content;
 import io.balsa.kv.etcd.bbolt.BboltEncoder;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.proto.AlarmMember;
 import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.AlarmType;
@@ -191,7 +192,8 @@ final class EtcdExportTest {
                 state,
                 List.of(
                     member(0xa).addClientURLs("http://c:2379").build(),
-                    member(-2).setIsLearner(true).build())),
+                    member(-2).setIsLearner(true).build()),
+                DataOrigin.UNDATED),
             () -> {});
     try (InputStream in = encoder.open()) {
       return BboltChecker.check(in.readAllBytes());

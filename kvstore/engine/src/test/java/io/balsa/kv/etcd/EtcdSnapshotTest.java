@@ -10,6 +10,7 @@ import io.balsa.kv.etcd.bbolt.BboltBucket;
 import io.balsa.kv.etcd.bbolt.BboltEncoder;
 import io.balsa.kv.etcd.bbolt.BboltException;
 import io.balsa.kv.etcd.bbolt.BboltFile;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.model.StoreVersion;
 import io.balsa.kv.proto.KeyValue;
@@ -178,7 +179,8 @@ final class EtcdSnapshotTest {
           new PublishedState(
               real.snapshot(), row, real.auth(), real.versionCache(), real.rangeCache());
       try (InputStream content =
-          BboltEncoder.measure(EtcdExport.buckets(state, List.of()), () -> {}).open()) {
+          BboltEncoder.measure(EtcdExport.buckets(state, List.of(), DataOrigin.UNDATED), () -> {})
+              .open()) {
         return Files.write(dir.resolve("snapshot.db"), content.readAllBytes());
       } finally {
         real.snapshot().close();

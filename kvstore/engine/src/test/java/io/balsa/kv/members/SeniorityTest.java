@@ -36,8 +36,11 @@ final class SeniorityTest {
         arguments("restored", of(LATE, "ABc", 99), renamed(of(RESTORED_EARLY, "ABC", 9))),
         arguments("restored, and waiting", of(LATE, "ABc", 99), renamed(of(0, "ABC", 9))),
         arguments("first of a restored one", of(LATE, "A", 2), renamed(of(0, "ABC", 9))),
-        arguments("only c restored", of(LATE, "ABc", 1), renamed(of(0, "abc", 9))),
-        arguments("a not restored", of(EARLY, "A", 1), renamed(of(RESTORED_LATE, "aBC", 9))),
+        arguments("only c restored", of(LATE, "ABc", 99), restored(0, "abC", EARLY)),
+        arguments("from etcd", of(LATE, "ABc", 99), restored(RESTORED_LATE, "abC", UNDATED)),
+        arguments("a not restored", of(LATE, "A", 99), restored(RESTORED_LATE, "aBC", EARLY)),
+        arguments("only c forced", of(LATE, "ABc", 99), restored(RESTORED_LATE, "C", EARLY)),
+        arguments("added, and begun alone", of(LATE, "A", 1), renamed(of(EARLY, "aBC", 9))),
         arguments(
             "c has no token",
             of(LATE, "A", 1),
@@ -61,8 +64,17 @@ final class SeniorityTest {
         arguments("after a restore", of(RESTORED_LATE, "A", 2), of(EARLY, "ABC", 9)),
         arguments("an undone restore", of(EARLY, "ABc", 9), renamed(of(RESTORED_LATE, "ABC", 99))),
         arguments("c restored alone", of(EARLY, "ABC", 1), renamed(of(0, "abc", 9))),
-        arguments("c added with a snapshot", grown, renamed(of(0, "ABC", 9))),
-        arguments("c begun with a snapshot", of(EARLY, "AB", 9), renamed(of(0, "ABC", 9))),
+        arguments("c added with a snapshot", grown, restored(0, "ABC", EARLY)),
+        arguments("its own snapshot on c", of(EARLY, "ABc", 9), restored(0, "ABC", EARLY)),
+        arguments(
+            "the same, clock behind", of(LATE, "ABc", 9), restored(RESTORED_EARLY, "ABC", LATE)),
+        arguments("data of a later one", of(EARLY, "ABc", 9), restored(0, "abC", LATE)),
+        arguments("forced elsewhere", of(LATE, "AB", 2), restored(RESTORED_LATE, "C", EARLY)),
+        arguments(
+            "a typo after a restore",
+            of(LATE, "A", 2),
+            renamed(of(RESTORED_EARLY, "aBC", 9)).setDataOrigin(EARLY)),
+        arguments("c begun with a snapshot", of(EARLY, "AB", 9), restored(0, "ABC", EARLY)),
         arguments(
             "upgraded, and c forgotten",
             of(UNDATED + 1, "AB", 99),
@@ -115,6 +127,13 @@ final class SeniorityTest {
           .addAllPeerURLs(urls(name));
     }
     return cluster;
+  }
+
+  /** Returns a cluster with the ids of a restore's token. */
+  private static MembersResponse.Builder restored(long raftCluster, String members, long origin) {
+    return renamed(of(raftCluster, members, 9, "2"))
+        .setTokenHash(of(0, "", 0).getTokenHash())
+        .setDataOrigin(origin);
   }
 
   /** Gives the cluster another etcd id. */

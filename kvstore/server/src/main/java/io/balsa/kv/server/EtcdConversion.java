@@ -5,6 +5,7 @@ import io.balsa.kv.etcd.wal.StoppedMember;
 import io.balsa.kv.etcd.wal.WalException;
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.MemberList;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
@@ -90,7 +91,10 @@ final class EtcdConversion {
       throw new IOException("member " + config.name() + " hasn't finished joining its cluster");
     }
     return new MemberIdentity(
-        source.clusterId(), source.id(), config.name(), BootstrapInfo.joined(members.members()));
+        source.clusterId(),
+        source.id(),
+        config.name(),
+        BootstrapInfo.joined(members.members()).with(DataOrigin.UNDATED));
   }
 
   private StartupException unconvertible(String reason, Exception cause) {

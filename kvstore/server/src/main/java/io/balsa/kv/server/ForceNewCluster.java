@@ -12,6 +12,7 @@ import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.EntryId;
 import java.io.IOException;
 import java.time.Duration;
@@ -29,11 +30,14 @@ final class ForceNewCluster {
    *   origin                   start with the flag                          start without the flag
    *   ───────────────────────  ───────────────────────────────────────────  ──────────────────────────────
    *   founder, joined,         restore, which sets "forced"                 normal start
-   *   restored, settled
+   *   settled
    *   forcing                  the same                                     refused, because the membership in
    *                                                                         the log may be the old one
    *   forced                   normal start with a warning; stop if no      set "settled": the next start with
    *                            leader appears                               the flag creates another cluster
+   *   restored                 set "forced", and start as such              set "settled"
+   *
+   * An earlier build has left "restored" in place, so that counts as "settled" once the member has had a cluster.
    */
   private static final Logger log = LoggerFactory.getLogger(ForceNewCluster.class);
 
@@ -49,10 +53,12 @@ final class ForceNewCluster {
       startWithoutFlag(directory, old);
       return;
     }
-    if (old.origin().kind() == Kind.FORCED) {
+    if (isFreshlyRestored(directory, environment)) {
+      directory.changeIdentity(old.with(Kind.FORCED));
+    }
+    if (directory.identity().origin().kind() == Kind.FORCED) {
       log.warn(
-          "--force-new-cluster is ignored: an earlier start already created the new cluster. Remove"
-              + " the flag");
+          "--force-new-cluster is ignored: an earlier start or a restore already created the new cluster. Remove the flag");
       return;
     }
     Member self = self(config, directory);
@@ -63,6 +69,19 @@ final class ForceNewCluster {
             + " is unaffected. Remove the flag before the next start",
         Long.toHexString(old.clusterId()),
         Long.toHexString(directory.identity().clusterId()));
+  }
+
+  /** The restore has just chosen the members, which a flag from an earlier recovery must not undo. */
+  private static boolean isFreshlyRestored(DataDirectory directory, MemberEnvironment environment) {
+    try {
+      return directory.identity().origin().kind() == Kind.RESTORED
+          && !directory.membersFile().hasBeenReady()
+          && new DirectoryRepair(environment.disk(), DataDirectory.filesIn(directory.path()))
+                  .cluster()
+              == 0;
+    } catch (IOException e) {
+      throw DataDirectory.unusable(directory.path(), e);
+    }
   }
 
   /** Returns the entry of the new member list. As in etcd, the flags may lack the peer URLs after the first start. */
@@ -145,7 +164,7 @@ final class ForceNewCluster {
 
   private static StartupException noMajority(Duration wait) {
     return new StartupException(
-        ("--force-new-cluster was ignored, because an earlier start already used it, and this member found no majority within %d s."
+        ("--force-new-cluster was ignored, because an earlier start or a restore already created the new cluster, and this member found no majority within %d s."
                 + " Remove the flag and start again. The others may still serve, or have later writes: ask them with 'balsactl doctor'."
                 + " Only if you have seen that their data is lost, then stop this member and start it with the flag once more")
             .formatted(wait.toSeconds()));
@@ -158,8 +177,8 @@ final class ForceNewCluster {
               + directory.path()
               + " incomplete: start again with the flag");
     }
-    if (old.origin().kind() == Kind.FORCED) {
-      directory.changeIdentity(old.asOnlyMember(old.clusterId(), Kind.SETTLED));
+    if (old.origin().kind() == Kind.FORCED || old.origin().kind() == Kind.RESTORED) {
+      directory.changeIdentity(old.with(Kind.SETTLED));
     }
   }
 }

@@ -204,6 +204,7 @@ public final class LocalMember {
         new EngineParts(
             self.member(),
             self.clusterId(),
+            self.origin().data(),
             known.list(),
             runtime,
             environment.processors(),

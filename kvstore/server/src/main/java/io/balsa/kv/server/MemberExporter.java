@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import io.balsa.kv.etcd.EtcdExport;
 import io.balsa.kv.etcd.bbolt.BboltEncoder;
 import io.balsa.kv.members.MemberList;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.model.UserText;
 import io.balsa.kv.server.directory.DataDirectory;
@@ -59,19 +60,20 @@ public final class MemberExporter {
               .formatted(UserText.shellWord(dataDir), String.join("; ", end.problems())));
     }
     try (KvStateMachine state = KvStateMachine.open(stateCopy, config)) {
-      long bytes = write(state, new MemberList(member.membership()), file);
+      long bytes = write(state, new MemberList(member.membership()), member.origin(), file);
       return new Result(end.revision(), end.last(), end.unconfirmedEntries(), bytes);
     }
   }
 
   /** Returns the size of the file. */
-  private static long write(KvStateMachine state, MemberList members, Path file)
+  private static long write(KvStateMachine state, MemberList members, DataOrigin origin, Path file)
       throws IOException {
     PublishedState last = state.retain();
     try (var _ = last.snapshot();
         SnapshotDownload out = SnapshotDownload.to(file);
         InputStream database =
-            BboltEncoder.measure(EtcdExport.buckets(last, members.members()), () -> {}).open()) {
+            BboltEncoder.measure(EtcdExport.buckets(last, members.members(), origin), () -> {})
+                .open()) {
       MessageDigest hash = SnapshotHash.newDigest();
       byte[] chunk = new byte[64 << 10];
       for (int count = database.read(chunk); count >= 0; count = database.read(chunk)) {

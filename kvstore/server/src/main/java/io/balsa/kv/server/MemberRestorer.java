@@ -183,7 +183,7 @@ public final class MemberRestorer {
                     clusterId(cluster, source, options),
                     cluster.memberId(config.name()),
                     config.name(),
-                    BootstrapInfo.restored(cluster)),
+                    BootstrapInfo.restored(cluster).with(source.origin())),
                 MemberList.initial(startedMembers(cluster)),
                 options.history(options.known(source), runtime, 0, false),
                 Optional.empty()));
@@ -232,7 +232,11 @@ public final class MemberRestorer {
         options.progress(),
         (state, runtime) -> {
           JoinToken token =
-              new JoinToken(runtime.secureRandom().nextLong(), config.initialCluster().peerUrls());
+              new JoinToken(
+                  runtime.secureRandom().nextLong(),
+                  source.origin(),
+                  config.name(),
+                  config.initialCluster().peerUrls());
           Member self = token.member(config.name());
           List<Member> others = token.members().stream().filter(it -> !it.equals(self)).toList();
           long sourceCluster = StateFiles.timeline(state, config.state()).getClusterId();
@@ -245,7 +249,7 @@ public final class MemberRestorer {
           KnownRevisions known =
               withThisMachine(options.known(source), config, source, state, runtime);
           return new Founding(
-              identity(token, config.name(), BootstrapInfo.Kind.RESTORED),
+              identity(token, config.name()),
               MemberList.initial(self.toBuilder().setName(config.name()).build(), others),
               options.history(
                   known, runtime, servesAlone ? 1 : (others.size() + 1) / 2 + 1, isReplacement),
@@ -290,7 +294,7 @@ public final class MemberRestorer {
                   .formatted(token.clusterId(), former));
         }
       }
-      MemberIdentity self = identity(token, name, BootstrapInfo.Kind.JOINED);
+      MemberIdentity self = identity(token, name);
       DataDirectory.open(disk, replacement.stage(), self, Optional.empty()).close();
       Optional<Path> former = replacement.decide(walDir, nowMillis());
       return new Joined.Now(former, !replacement.tryFinish());
@@ -303,17 +307,20 @@ public final class MemberRestorer {
         .isPresent();
   }
 
-  private static MemberIdentity identity(JoinToken token, String name, BootstrapInfo.Kind kind) {
+  private static MemberIdentity identity(JoinToken token, String name) {
     BootstrapInfo origin =
-        new BootstrapInfo(kind, BootstrapInfo.joined(token.members()).peerUrls());
+        new BootstrapInfo(
+            BootstrapInfo.Kind.RESTORED,
+            BootstrapInfo.joined(token.members()).peerUrls(),
+            token.origin(),
+            Optional.of(token.first()).filter(first -> !first.equals(name)).map(token::memberId));
     return new MemberIdentity(token.clusterId(), token.memberId(name), name, origin);
   }
 
   /** Restores a member's own directory as the only member of a new cluster. As in etcd, it keeps its id, and a standby remains one. */
   Result force(ServerConfig config, StoppedMemberState source, Member self) throws IOException {
     BootstrapInfo origin =
-        new BootstrapInfo(
-            BootstrapInfo.Kind.FORCED, BootstrapInfo.joined(List.of(self)).peerUrls());
+        BootstrapInfo.joined(List.of(self)).with(BootstrapInfo.Kind.FORCED).with(source.origin());
     return create(
         config,
         source,

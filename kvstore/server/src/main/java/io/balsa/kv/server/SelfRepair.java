@@ -229,7 +229,8 @@ final class SelfRepair {
       // Record the member as one that joins the current members. With an empty directory, an
       // initial member would bootstrap a new cluster, and any member needs to know its current
       // peers.
-      BootstrapInfo joined = BootstrapInfo.joined(directory.membersFile().list().members());
+      BootstrapInfo joined =
+          BootstrapInfo.joined(directory.membersFile().list().members()).with(self.origin().data());
       directory.changeIdentity(
           new MemberIdentity(self.clusterId(), self.member(), self.name(), joined));
       directory.clear();

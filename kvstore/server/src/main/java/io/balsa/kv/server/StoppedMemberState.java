@@ -1,11 +1,13 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.directory.FileTrees;
+import io.balsa.kv.server.directory.FormerMember;
 import io.balsa.kv.server.directory.Replacement;
 import io.balsa.kv.snapshot.StateSource;
 import io.balsa.kv.state.KvStateConfig;
@@ -327,6 +329,20 @@ public final class StoppedMemberState implements StateSource {
   @Override
   public String hash() {
     return applied().applied() + "/" + applied().hash();
+  }
+
+  @Override
+  public DataOrigin origin() throws IOException {
+    DataOrigin recorded =
+        FormerMember.find(disk, dataDir)
+            .map(member -> member.identity().origin().data())
+            .orElse(DataOrigin.OWN);
+    try {
+      return recorded.ofCopyFrom(
+          new DirectoryRepair(disk, DataDirectory.filesIn(dataDir)).cluster());
+    } catch (IOException damaged) {
+      return recorded.ofCopyFrom(0);
+    }
   }
 
   @Override

@@ -12,9 +12,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** A few seeds of {@code simulate --workload store-careless}. */
 @Tag("slow")
 final class CarelessOperatorTest {
-  /** In seed 100592, the cluster has forgotten a member whose log is damaged. */
+  /** In seed 100592, the cluster has forgotten a member whose log is damaged. In 19 and 36, restored data meets another cluster. */
   static LongStream seeds() {
-    return LongStream.concat(LongStream.rangeClosed(1, 8), LongStream.of(100592));
+    return LongStream.concat(LongStream.rangeClosed(1, 8), LongStream.of(19, 36, 100592));
   }
 
   @ParameterizedTest(name = "seed {0}")

@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.JoinToken;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.server.TestClusters;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.Trees;
+import io.balsa.raft.model.Founding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -88,6 +91,41 @@ final class RestoreCommandTest {
   }
 
   @Test
+  void emptiedMembersThatHaveAcceptedAWriteStopForTheRestoredOne() {
+    try (Cluster cluster = TestClusters.start(dir.resolve("c"), 3)) {
+      ClusterMember first = cluster.member(0);
+      List<ClusterMember> emptied = List.of(cluster.member(1), cluster.member(2));
+      long began = first.server().node().identity().cluster();
+      put(first, "real");
+      String file = dir.resolve("backup.db").toString();
+      Ctl.expectSuccess("snapshot", "save", file, "--endpoints=" + first.endpoint());
+      cluster.stopAll();
+      emptied.forEach(member -> Trees.delete(member.dataDir()));
+      JsonObject restored = Ctl.expectSuccess("restore", file, dataDir(first), "-w=json").json();
+      String token = restored.get("token").getAsString();
+      assertThat(JoinToken.parse(token).origin()).isEqualTo(new DataOrigin(began));
+      long second = Founding.of(began).orElseThrow().unixSeconds();
+      cluster.await(() -> Instant.now().getEpochSecond() > second);
+      emptied.forEach(member -> member.launch("--balsa-bootstrap-quorum=majority"));
+      cluster.awaitReady(emptied);
+      put(emptied.getFirst(), "stray");
+
+      first.launch();
+      for (ClusterMember member : emptied) {
+        cluster.await(() ->
+            Ctl.run("doctor", "--endpoints=" + member.endpoint()).out().contains("restore --join"));
+      }
+      for (ClusterMember member : emptied) {
+        member.stop();
+        Ctl.expectSuccess("restore", "--join=" + token, dataDir(member));
+      }
+      cluster.startAll();
+
+      assertThat(get(emptied.getLast())).isEqualTo("real");
+    }
+  }
+
+  @Test
   void memberRefusesTheTokenOfOtherMachinesOrOfAClusterThatItHasLeft() {
     String here = "--data-dir=" + dir.resolve("n2");
     String first = "--join=" + token(1, "n2=http://127.0.0.1:2");
@@ -160,7 +198,10 @@ final class RestoreCommandTest {
 
   private static JoinToken token(long cluster, String member) {
     return new JoinToken(
-        cluster, InitialCluster.parse("n1=http://127.0.0.1:1," + member, "").peerUrls());
+        cluster,
+        DataOrigin.UNDATED,
+        "n1",
+        InitialCluster.parse("n1=http://127.0.0.1:1," + member, "").peerUrls());
   }
 
   private static String dataDir(ClusterMember member) {

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -175,7 +176,10 @@ final class ForceNewClusterTest {
       List.of(0, 1, 2).forEach(i -> cluster.member(i).stop());
       Path identity = cluster.member(0).filesDir().resolve("identity");
       MemberIdentity found = MemberIdentity.decode(Files.readAllBytes(identity));
-      Files.write(identity, found.asOnlyMember(4711, Kind.FORCING).encode());
+      Files.write(
+          identity,
+          new MemberIdentity(4711, found.member(), found.name(), found.origin().with(Kind.FORCING))
+              .encode());
 
       assertThatThrownBy(() -> KvServer.start(cluster.member(0).config()))
           .isInstanceOf(StartupException.class)
@@ -185,7 +189,11 @@ final class ForceNewClusterTest {
         assertThat(member.get("key")).isEqualTo("value");
       }
       MemberIdentity forced = MemberIdentity.decode(Files.readAllBytes(identity));
-      assertThat(forced).isEqualTo(found.asOnlyMember(forced.clusterId(), Kind.FORCED));
+      assertThat(forced.member()).isEqualTo(found.member());
+      assertThat(forced.name()).isEqualTo(found.name());
+      assertThat(forced.origin().kind()).isEqualTo(Kind.FORCED);
+      assertThat(forced.origin().peerUrls())
+          .containsOnly(Map.entry(found.member(), List.of(cluster.member(0).peerUrl())));
     }
   }
 

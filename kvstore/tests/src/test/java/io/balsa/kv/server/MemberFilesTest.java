@@ -44,7 +44,7 @@ final class MemberFilesTest {
       try (DataDirectory directory = DataDirectory.open(disk, DIRECTORY, SELF, Optional.empty())) {
         for (BootstrapInfo.Kind kind :
             List.of(BootstrapInfo.Kind.FORCING, BootstrapInfo.Kind.FORCED)) {
-          MemberIdentity next = SELF.asOnlyMember(2, kind);
+          MemberIdentity next = SELF.with(kind);
           step(next, () -> directory.changeIdentity(next));
         }
       }

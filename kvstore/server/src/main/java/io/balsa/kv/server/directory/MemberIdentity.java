@@ -3,6 +3,7 @@ package io.balsa.kv.server.directory;
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberUrls;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.MemberId;
 import io.balsa.raft.model.UnsupportedFormatException;
 import java.nio.charset.StandardCharsets;
@@ -35,11 +36,15 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
    *   origin=founder
    *   peers-8e9e05c52164694d=http://localhost:2380
    *   crc32c=1b2c3d4e
+   *
+   * The keys data-origin and restored-on are optional. A build ignores the keys that it doesn't know.
    */
   private static final int FORMAT = 6;
   private static final String FORMAT_KEY = "balsa-data-format";
 
   private static final String PEERS_KEY = "peers-";
+  private static final String DATA_KEY = "data-origin";
+  private static final String RESTORED_ON_KEY = "restored-on";
 
   /** Returns the name and the id, for messages about members that may share a name. */
   public String describe() {
@@ -69,9 +74,8 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
         : Optional.empty();
   }
 
-  /** Returns the identity of this member as the only member of a new cluster. */
-  public MemberIdentity asOnlyMember(long newClusterId, BootstrapInfo.Kind kind) {
-    return new MemberIdentity(newClusterId, member, name, origin.only(member, kind));
+  public MemberIdentity with(BootstrapInfo.Kind kind) {
+    return new MemberIdentity(clusterId, member, name, origin.with(kind));
   }
 
   public byte[] encode() {
@@ -96,6 +100,10 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
             + "\norigin="
             + origin.kind().name().toLowerCase(Locale.ROOT)
             + "\n"
+            + (origin.data().equals(DataOrigin.OWN)
+                ? ""
+                : DATA_KEY + "=" + HexFormat.of().toHexDigits(origin.data().raftCluster()) + "\n")
+            + origin.restoredOn().map(id -> RESTORED_ON_KEY + "=" + id.toNodeId() + "\n").orElse("")
             + peers;
     return (body + "crc32c=" + checksum(body) + "\n").getBytes(StandardCharsets.UTF_8);
   }
@@ -148,7 +156,12 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
     String kind = values.getOrDefault("origin", "");
     for (BootstrapInfo.Kind known : BootstrapInfo.Kind.values()) {
       if (known.name().toLowerCase(Locale.ROOT).equals(kind)) {
-        return new BootstrapInfo(known, peers);
+        return new BootstrapInfo(
+            known,
+            peers,
+            new DataOrigin(HexFormat.fromHexDigitsToLong(values.getOrDefault(DATA_KEY, "0"))),
+            Optional.ofNullable(values.get(RESTORED_ON_KEY))
+                .map(id -> new MemberId(HexFormat.fromHexDigitsToLong(id))));
       }
     }
     throw new IllegalArgumentException(

@@ -5,6 +5,7 @@ import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.MemberUrls;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.RestoredClusterId;
 import io.balsa.kv.proto.Member;
@@ -183,6 +184,8 @@ public record StartRules(ServerConfig config, StartFacts facts) {
       return new Refuse(
           "the data directory %s belongs to another %s. Correct the flags; if they are right, add --initial-cluster-state=existing"
               .formatted(config.dataDir(), conflict.get()));
+    } else if (!member.hasJoined() && self.origin().restoredOn().isPresent()) {
+      return checkToken(self, self.origin().restoredOn().get());
     } else if (!mayHaveWrongIds(member)) {
       return new Run(self);
     } else if (facts.peers().isEmpty()) {
@@ -206,6 +209,26 @@ public record StartRules(ServerConfig config, StartFacts facts) {
     return !member.hasJoined()
         && !config.forceNewCluster()
         && (isPartial || (self.origin().isFounder() && !member.hasBeenReady()));
+  }
+
+  /** Only the restored member can show that a token is outdated: the others may still run the cluster that the restore replaces. */
+  private StartDecision checkToken(MemberIdentity self, MemberId restoredOn) {
+    List<URI> urls =
+        self.origin().peerUrls().getOrDefault(restoredOn, List.of()).stream()
+            .map(URI::create)
+            .toList();
+    if (facts.peers().isEmpty()) {
+      return new Ask(urls, false, BOOTSTRAP_TIMEOUT);
+    }
+    return facts.peers().get().lists().stream()
+        .filter(list -> list.getClusterId() != self.clusterId())
+        .findFirst()
+        .<StartDecision>map(list ->
+            new Refuse(
+                ("the token of 'balsactl restore --join' is outdated: it names cluster %x, but the restored member at %s now belongs to cluster %x."
+                        + " Run that command again with the token of the latest restore, which begins with %x, and start this member. Its former data is kept")
+                    .formatted(self.clusterId(), urls, list.getClusterId(), list.getClusterId())))
+        .orElse(new Run(self));
   }
 
   private StartDecision checkConverted(MemberIdentity self, Answers answers) {
@@ -291,7 +314,8 @@ public record StartRules(ServerConfig config, StartFacts facts) {
         cluster.getClusterId(),
         new MemberId(self.getID()),
         config.name(),
-        BootstrapInfo.joined(cluster.getMembersList()));
+        BootstrapInfo.joined(cluster.getMembersList())
+            .with(new DataOrigin(cluster.getDataOrigin())));
   }
 
   /** The reason begins with etcd's text, for which scripts search. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.RestoredClusterId;
 import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.server.config.Flags;
@@ -14,6 +15,7 @@ import io.balsa.kv.server.start.StartFacts.Answers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -96,7 +98,23 @@ final class StartRulesTest {
                 renewed.clusterId(), renewed.memberId("a"), "a", BootstrapInfo.initial(renewed)),
             false,
             false);
+    MemberIdentity ofToken =
+        new MemberIdentity(
+            FLAGS.clusterId(),
+            FLAGS.memberId("a"),
+            "a",
+            new BootstrapInfo(
+                BootstrapInfo.Kind.RESTORED,
+                origin.peerUrls(),
+                DataOrigin.UNDATED,
+                Optional.of(FLAGS.memberId("b"))));
+    StartFacts following = member(ofToken, false, false);
     return Stream.of(
+        arguments(NEW, following, "Ask.peers=.http://b:2380.,"),
+        arguments(NEW, following.with(local()), "Run"),
+        arguments(NEW, following.with(local(WAITING)), "Run"),
+        arguments(NEW, following.with(local(RESTORED)), "Refuse.*--join' is outdated"),
+        arguments(NEW, member(ofToken, true, true), "Run"),
         arguments(NEW, StartFacts.of(new StartFacts.OfEtcd()), "Convert"),
         arguments(NEW, member(founder, true, true), "Run"),
         arguments(NEW, member(founder, false, true), "Run"),

@@ -2,6 +2,8 @@ package io.balsa.kv.simulator.careless;
 
 import static java.util.Objects.requireNonNull;
 
+import io.balsa.kv.members.JoinToken;
+import io.balsa.kv.server.StoppedMemberState;
 import io.balsa.kv.simulator.member.Exit;
 import io.balsa.kv.simulator.member.MemberListener;
 import io.balsa.kv.simulator.member.MemberProcess;
@@ -16,6 +18,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
@@ -71,7 +74,9 @@ final class EmptiedMembers implements MemberListener {
     start(founders);
     oracle.declareReal(founders);
     grow(founders);
-    switch (random.nextInt(6)) {
+    switch (random.nextInt(9)) {
+      case 6, 7 -> restoreBesideEmptied();
+      case 8 -> restoreOwnDataOnLateMember();
       case 0, 1 -> returnAbandonedMembers();
       case 2, 3 -> {
         replaceWithData();
@@ -133,6 +138,80 @@ final class EmptiedMembers implements MemberListener {
       }
     }
     oracle.declareReal(cluster);
+  }
+
+  /** All disks but one are lost. Their machines start before the survivor's recovery, after it, or at the same moment. */
+  private void restoreBesideEmptied() {
+    kill(members);
+    SimMember survivor = members.getLast();
+    List<SimMember> emptied = members.subList(0, members.size() - 1);
+    emptied.forEach(SimMember::wipe);
+    members.forEach(
+        member -> flags.put(member, List.of(SimMembers.initialCluster(members), token)));
+    oracle.forbidEmptyStoresAfter(Long.MAX_VALUE);
+    run.sleep(2 * World.SECOND); // The dates of clusters are in seconds.
+    boolean startFirst = random.nextBoolean();
+    if (startFirst) {
+      start(emptied);
+      run.sleep(random.nextLong(10 * World.SECOND));
+    }
+    Optional<JoinToken> join = random.nextInt(3) == 0 ? Optional.empty() : restoreOwn(survivor);
+    if (join.isEmpty()) {
+      flags.put(survivor, List.of(SimMembers.initialCluster(members), token, FORCE));
+    }
+    start(emptied);
+    run.sleep(random.nextBoolean() ? 0 : random.nextLong(10 * World.SECOND));
+    start(List.of(survivor));
+    oracle.forbidEmptyStoresAfter(run.now() + CONTACT_NANOS);
+    run.sleep(CONTACT_NANOS + 3 * World.SECOND);
+    oracle.awaitService(List.of(survivor));
+    join.ifPresent(printed -> followAdviceToJoin(emptied, printed));
+  }
+
+  private Optional<JoinToken> restoreOwn(SimMember survivor) {
+    return run.await(
+            survivor.run((restorer, disk) ->
+                restorer.replace(
+                    new StoppedMemberState(disk, SimMember.DATA_DIR, Optional.empty()),
+                    survivor.options(members),
+                    true)))
+        .token();
+  }
+
+  /** Each member must either join by itself, or name the remedy. */
+  private void followAdviceToJoin(List<SimMember> emptied, JoinToken printed) {
+    List<SimMember> advised =
+        emptied.stream().filter(member -> admin.complaint(member).contains("--join")).toList();
+    kill(advised);
+    for (SimMember member : advised) {
+      run.reach("an empty cluster has stopped for a restored one");
+      var _ =
+          run.await(
+              member.run((restorer, _) ->
+                  restorer.join(printed, member.name(), SimMember.DATA_DIR, member.walDir())));
+    }
+    start(advised);
+    oracle.awaitService(members);
+  }
+
+  /** An initial member that has never started is given a copy of the cluster's own data, which must not stop that cluster. */
+  private void restoreOwnDataOnLateMember() {
+    if (members.size() < 3) {
+      return;
+    }
+    kill(members);
+    members.forEach(SimMember::wipe);
+    members.forEach(
+        member -> flags.put(member, List.of(SimMembers.initialCluster(members), token)));
+    List<SimMember> early = members.subList(0, members.size() - 1);
+    oracle.forbidEmptyStoresAfter(Long.MAX_VALUE);
+    start(early);
+    oracle.declareReal(early);
+    kill(early);
+    var _ = run.await(members.getLast().restore(early.getFirst().disk().copy(), members));
+    start(members);
+    run.sleep(CONTACT_NANOS);
+    oracle.awaitService(early);
   }
 
   private void returnAbandonedMembers() {

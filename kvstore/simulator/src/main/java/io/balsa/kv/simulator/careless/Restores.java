@@ -152,25 +152,62 @@ final class Restores {
   /** Runs {@code balsactl restore} on one machine. The old cluster keeps running until its members join, one after the other. */
   private void replace(SimMember first, SimMember.Tool<MemberRestorer.Result> restore) {
     supervisor.stop(List.of(first));
+    Optional<JoinToken> outdated =
+        random.nextInt(4) == 0 ? untilDone(first, restore).token() : Optional.empty();
     Optional<JoinToken> token = untilDone(first, restore).token();
-    if (random.nextBoolean()) {
-      supervisor.start(List.of(first));
+    if (random.nextBoolean() || outdated.isPresent()) {
+      startRestored(first);
     }
+    outdated.ifPresent(wrong -> joinInVain(others(first).getFirst(), wrong));
     for (SimMember other : others(first)) {
       run.sleep(random.nextLong(4 * run.electionNanos()));
       // An empty machine needs no token if it names the others, but then waits for a leader.
       if (other.identity().isPresent() || !first.isUp() || random.nextBoolean()) {
-        supervisor.stop(List.of(other));
-        var _ =
-            untilDone(
-                other,
-                (restorer, _) ->
-                    restorer.join(
-                        token.orElseThrow(), other.name(), SimMember.DATA_DIR, other.walDir()));
+        join(other, token.orElseThrow());
+        startRestored(other);
       }
       supervisor.start(List.of(other));
     }
     supervisor.start(members);
+  }
+
+  private void join(SimMember member, JoinToken token) {
+    supervisor.stop(List.of(member));
+    var _ =
+        untilDone(
+            member,
+            (restorer, _) ->
+                restorer.join(token, member.name(), SimMember.DATA_DIR, member.walDir()));
+  }
+
+  private void joinInVain(SimMember member, JoinToken outdated) {
+    run.reach("restore: an outdated token");
+    join(member, outdated);
+    supervisor.start(List.of(member));
+    run.awaitNone(() ->
+        Optional.of(member + " doesn't say that its token is outdated")
+            .filter(_ -> !supervisor.complaint(member).contains("--join' is outdated")));
+  }
+
+  /** The unit file may still have the flag of an earlier recovery. */
+  private void startRestored(SimMember member) {
+    if (random.nextInt(4) == 0) {
+      run.reach("restore: a forgotten --force-new-cluster");
+      long restored = member.identity().orElseThrow().clusterId();
+      supervisor.setFlags(FORCE);
+      supervisor.start(List.of(member));
+      run.awaitNone(() ->
+          Optional.of(member + " doesn't start: " + supervisor.complaint(member))
+              .filter(_ -> member.engine().isEmpty()));
+      run.check(
+          OneHistory.context(member).clusterId() == restored,
+          "ForcedOnce",
+          "%s has left the restored cluster",
+          member);
+      supervisor.stop(List.of(member));
+      supervisor.setFlags(flags);
+    }
+    supervisor.start(List.of(member));
   }
 
   private MemberRestorer.Result replace(

@@ -5,6 +5,7 @@ import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.etcd.EtcdExport;
 import io.balsa.kv.etcd.bbolt.BboltEncoder;
 import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.DataOrigin;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.AuthRoleAddRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
@@ -124,7 +125,8 @@ final class Source {
     PublishedState now = state.retain();
     try (var _ = now.snapshot();
         InputStream in =
-            BboltEncoder.measure(EtcdExport.buckets(now, List.of()), () -> {}).open()) {
+            BboltEncoder.measure(EtcdExport.buckets(now, List.of(), DataOrigin.UNDATED), () -> {})
+                .open()) {
       ByteArrayOutputStream file = new ByteArrayOutputStream();
       in.transferTo(file);
       file.write(SnapshotHash.newDigest().digest(file.toByteArray()));
