@@ -16,23 +16,24 @@ import org.junit.jupiter.api.Test;
 
 @Tag("slow")
 final class NextBuildTest {
+  private static final Patch NEXT_BUILD = new Patch(NextBuild.SIMULATED.edits());
   private static final List<String> WANTED =
       List.of("member upgraded", "member rolled back", "finalization refused", "upgrade finalized");
 
   /** Supplies the seed runner of the patched build. Public, because that copy is in another class loader. */
   public enum Store implements Supplier<SeedRunner> {
-    SEEDS;
+    SEEDS,
+    LEFT_OUT_MEMBER;
 
     @Override
     public SeedRunner get() {
-      return new StoreSeeds();
+      return this == SEEDS ? new StoreSeeds() : new LeftOutMember();
     }
   }
 
   @Test
   void membersGoForwardAndBackAndFinalize() {
-    assertThat(new Patch(NextBuild.SIMULATED.edits()).apply(Store.SEEDS, NextBuildTest::reached))
-        .containsAll(WANTED);
+    assertThat(NEXT_BUILD.apply(Store.SEEDS, NextBuildTest::reached)).containsAll(WANTED);
   }
 
   private static Set<String> reached(SeedRunner runner) {
@@ -43,6 +44,17 @@ final class NextBuildTest {
       reached.addAll(result.reached().keySet());
     }
     return reached;
+  }
+
+  @Test
+  void removedMemberWithTheOldBuildStopsAtTheFinalization() {
+    SeedRunner.Result result =
+        NEXT_BUILD.apply(
+            Store.LEFT_OUT_MEMBER, runner -> runner.run(1, RunScope.FULL, SeedRunner.Tracing.NONE));
+
+    assertThat(result.failure().map(SeedRunner.Finding::report)).isEmpty();
+    assertThat(result.reached())
+        .containsKeys("removed member left out of the upgrade", "exit-FAILED");
   }
 
   @Test
