@@ -51,7 +51,7 @@ public final class RaftHost implements AutoCloseable {
    * <b>Don't call it at each start</b>: if these hosts lost their disks, they would bootstrap a second cluster.
    *
    * <p>The groups of a host do nothing until it belongs to a cluster. Later hosts, and hosts that have lost their disks, join the
-   * first cluster that contacts them. A directory never changes its cluster.
+   * cluster of their peers. A directory never changes its cluster.
    *
    * <p>The bootstrap waits for the {@link RaftConfig.BootstrapQuorum}, and continues after a crash. The call has no effect if one
    * of the hosts already belongs to a cluster. Doesn't block.

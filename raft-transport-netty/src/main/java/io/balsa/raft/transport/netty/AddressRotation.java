@@ -2,6 +2,7 @@ package io.balsa.raft.transport.netty;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -10,19 +11,26 @@ import java.util.stream.Stream;
  */
 final class AddressRotation {
   private final ConnectionSecurity security;
+  private final Predicate<String> isCredible;
   private String endpoint;
   private List<Address> configured;
 
   /**
-   * The addresses that the peer has announced in its handshake. {@link #moveTo} keeps them, because an endpoint from the log can
+   * The endpoint that the peer has announced in its handshake. {@link #moveTo} keeps it, because an endpoint from the log can
    * be outdated.
    */
-  private List<Address> claimed = List.of();
+  private String claim = "";
 
   private Address current;
 
-  AddressRotation(String endpoint, List<Address> addresses, ConnectionSecurity security) {
+  /** @param isCredible tests whether an announced endpoint may be tried now */
+  AddressRotation(
+      String endpoint,
+      List<Address> addresses,
+      ConnectionSecurity security,
+      Predicate<String> isCredible) {
     this.security = security;
+    this.isCredible = isCredible;
     this.endpoint = endpoint;
     this.configured = addresses;
     this.current = addresses.get(0);
@@ -46,11 +54,13 @@ final class AddressRotation {
 
   /** Adds the endpoint that the peer has announced to the addresses to try, because either side may have missed a change. */
   synchronized void suggest(String claimedEndpoint) {
-    claimed = Endpoint.find(claimedEndpoint).orElse(List.of());
+    claim = claimedEndpoint;
   }
 
   synchronized void onFailure(Address failed) {
     if (failed.equals(current)) {
+      List<Address> claimed =
+          isCredible.test(claim) ? Endpoint.find(claim).orElse(List.of()) : List.of();
       List<Address> all =
           Stream.concat(configured.stream(), claimed.stream().map(this::secured))
               .distinct()
@@ -63,9 +73,9 @@ final class AddressRotation {
    * Forces TLS for a new address that the peer has announced, if any configured address uses TLS. A peer can thus turn TLS on,
    * but not off.
    */
-  private Address secured(Address claim) {
-    return !configured.contains(claim) && configured.stream().anyMatch(security::encrypts)
-        ? new Address(claim.socket(), Optional.of(true))
-        : claim;
+  private Address secured(Address claimed) {
+    return !configured.contains(claimed) && configured.stream().anyMatch(security::encrypts)
+        ? new Address(claimed.socket(), Optional.of(true))
+        : claimed;
   }
 }

@@ -80,6 +80,10 @@ final class MemberEndpoints {
     received.put(peer, endpoints);
   }
 
+  boolean isListedByPeer(NodeId member, String endpoint) {
+    return received.values().stream().anyMatch(sent -> endpoint.equals(sent.get(member.value())));
+  }
+
   /** Returns the member's endpoint if a peer has sent it. */
   Optional<String> fromPeers(NodeId member) {
     return received.values().stream()

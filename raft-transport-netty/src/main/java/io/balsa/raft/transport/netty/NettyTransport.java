@@ -231,7 +231,9 @@ public final class NettyTransport implements Transport {
         settings.endpoints().replace(id, endpoint);
         return;
       }
-      var rotation = new AddressRotation(endpoint, addresses, settings.security());
+      var rotation =
+          new AddressRotation(
+              endpoint, addresses, settings.security(), claim -> settings.isCredible(id, claim));
       Peer peer = new Peer(new Peer.Target(id, rotation, new PeerCounters()), settings, loops);
       peers.put(id, peer);
       if (state == State.STARTED) {

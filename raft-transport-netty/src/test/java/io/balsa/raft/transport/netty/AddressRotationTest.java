@@ -28,7 +28,7 @@ final class AddressRotationTest {
     var security =
         new ConnectionSecurity(
             Optional.empty(), TlsMode.ACCEPT, Optional.empty(), Optional.empty());
-    var rotation = new AddressRotation(endpoint, Endpoint.addresses(endpoint), security);
+    var rotation = new AddressRotation(endpoint, Endpoint.addresses(endpoint), security, _ -> true);
     rotation.suggest(claim);
     List<Address> tried = new ArrayList<>();
     for (int i = 0; i < count; i++) {

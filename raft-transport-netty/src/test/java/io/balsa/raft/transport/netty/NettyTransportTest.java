@@ -122,9 +122,9 @@ final class NettyTransportTest {
   /** B has moved, and connects before its log contains the new address. A never receives that entry. */
   @Test
   void connectedPeerLearnsTheNewEndpointOfThisHost() throws Exception {
-    RecordingInbound heard = new RecordingInbound();
+    RecordingInbound heard = inboundOf(new HostIdentity(0xA1, 2));
     NettyTransport b = start(B, heard);
-    NettyTransport a = start(A, new RecordingInbound());
+    NettyTransport a = start(A, inboundOf(new HostIdentity(0xA1, 1)));
     a.setEndpoint(B, "127.0.0.1:9"); // nothing listens here
     b.setEndpoint(B, "127.0.0.1:9");
     b.setPeer(A, a.localAddress().orElseThrow());
@@ -144,6 +144,43 @@ final class NettyTransportTest {
 
     b.setEndpoint(B, Endpoint.format(b.localAddress().orElseThrow()));
     b.setPeer(A, a.localAddress().orElseThrow());
+    sendUntilHeard(a, heard);
+  }
+
+  /** A's own peer B is down, and the B of another installation calls. A would join the cluster of any B that it reaches. */
+  @Test
+  void blankHostDoesNotFollowACallerThatOnlyHasThePeersName() throws Exception {
+    NettyTransport foreign = start(B, inboundOf(new HostIdentity(0xB2, 3)));
+    NettyTransport a = start(A, new RecordingInbound());
+    foreign.setEndpoint(B, Endpoint.format(foreign.localAddress().orElseThrow()));
+    foreign.setPeer(A, a.localAddress().orElseThrow());
+
+    try (ServerSocket down = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      a.setPeer(B, addressOf(down));
+      await(() -> a.link(B).filter(LinkStatus::inbound).isPresent(), a);
+      down.setSoTimeout(5_000);
+      for (int attempt = 0; attempt < 3; attempt++) {
+        down.accept().close();
+      }
+    }
+    assertThat(a.stats().peer(B).orElseThrow().connectionsOpened()).isZero();
+  }
+
+  /** B has moved since A's configuration was written, and A's other peer knows that. */
+  @Test
+  void blankHostFollowsACallerThatAnotherPeerLists() throws Exception {
+    NodeId other = NodeId.of("c");
+    RecordingInbound heard = inboundOf(new HostIdentity(0xA1, 2));
+    NettyTransport b = start(B, heard);
+    NettyTransport c = start(other, inboundOf(new HostIdentity(0xA1, 3)));
+    NettyTransport a = start(A, new RecordingInbound());
+    for (NettyTransport member : List.of(b, c)) {
+      member.setEndpoint(B, Endpoint.format(b.localAddress().orElseThrow()));
+      member.setPeer(A, a.localAddress().orElseThrow());
+    }
+    a.setEndpoint(B, "127.0.0.1:9"); // nothing listens here
+    a.setPeer(other, c.localAddress().orElseThrow());
+
     sendUntilHeard(a, heard);
   }
 
