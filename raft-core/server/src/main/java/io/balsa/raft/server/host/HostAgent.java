@@ -182,7 +182,8 @@ final class HostAgent {
   private void followMetadata() {
     replicas.all().forEach(replica -> replica.catchUp(() -> wakeFor(replica.id().value())));
     Replica metadata = replicas.get(Metadata.GROUP);
-    if (server.transport().abstentions().isSplitOff()) {
+    if (server.transport().abstentions().isSplitOff()
+        || (metadata != null && metadata.isOverruledOnlyVoter())) {
       closeOnlyVoters();
     } else if (metadata != null && metadata.isRunning() && metadata.hasCaughtUp()) {
       reconcile(replicas.metadataNode().orElseThrow());
@@ -191,7 +192,7 @@ final class HostAgent {
 
   /**
    * Closes the replicas that are their group's only voter, because dropping messages doesn't stop them from serving. They keep
-   * their data, and open again once this host is no longer split off.
+   * their data, and open again once this host follows the cluster's metadata.
    */
   private void closeOnlyVoters() {
     for (Replica replica : List.copyOf(replicas.all())) {

@@ -14,6 +14,7 @@ import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -92,6 +93,16 @@ record Replica(
    */
   boolean hasLeader() {
     return status().leader().isPresent() && !hasYielded();
+  }
+
+  /**
+   * Returns whether the replica is the only voter by its own log, but has learned that its group was recovered without it. Its disk
+   * was rolled back, or its host was named as lost.
+   */
+  boolean isOverruledOnlyVoter() {
+    NodeStatus status = status();
+    return status.participation() == Participation.REMOVED
+        && status.membership().voters().equals(Set.of(status.self()));
   }
 
   /**
