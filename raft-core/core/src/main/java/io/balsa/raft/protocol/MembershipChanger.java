@@ -264,23 +264,21 @@ final class MembershipChanger {
   }
 
   /**
-   * Returns the ids of the current voters' data directories. A new voter's directory is known only once the voter has stored its
-   * promotion: earlier acknowledgements may come from a disk that it has lost as a learner.
+   * Returns the ids of the members' data directories, of which a membership keeps those of its voters. A promotion thus names the
+   * directory that has caught up. A later entry would be too late: a voter that lacks it would count any directory's vote.
    */
   private Map<NodeId, Long> directories(LeaderState leader) {
     Map<NodeId, Long> directories = new TreeMap<>();
     directories.put(state.self(), state.host.directory());
     leader.progress.forEach((node, progress) -> {
       long recorded = state.directoryOf(node);
-      long directory = recorded == NO_DIRECTORY ? progress.directory() : recorded;
-      if (state.membership().isVoter(node)) {
-        directories.put(node, directory);
-      }
+      directories.put(node, recorded == NO_DIRECTORY ? progress.directory() : recorded);
     });
     directories.values().removeIf(id -> id == NO_DIRECTORY);
     return directories;
   }
 
+  /** Returns whether a voter without a recorded directory has responded, such as an initial voter of a restored group. */
   private boolean knowsNewDirectory(LeaderState leader) {
     for (NodeId voter : state.membership().voters()) {
       Progress progress = leader.progress.get(voter);
