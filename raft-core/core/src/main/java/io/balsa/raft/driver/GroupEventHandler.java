@@ -393,7 +393,15 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     // Preserves the order of events: the core processes proposals before a message that arrived
     // after them.
     feedProposals(now);
-    if (input instanceof Input.SnapshotReceived) {
+    if (input instanceof Input.SnapshotReceived received) {
+      if (core.isBeyondComparison(received.meta())) {
+        log.warn(
+            "{}/{}: has missed too many elections to verify that the snapshot from {} includes its own entries through {}. It does, unless a disk was restored from an older copy",
+            context.host().self(),
+            group(),
+            received.from(),
+            core.commitIndex());
+      }
       snapshotReported = true;
       snapshotReceiver.onReported();
     }

@@ -176,12 +176,21 @@ final class ContradictionGuard {
 
   /**
    * Returns whether another history, which is committed through {@code last}, contradicts this node's. Also works if {@code last}
-   * is far beyond this node's log.
+   * is far beyond this node's log. If the other lineage begins only after the commit index, its oldest term must at least be newer
+   * than this node's committed entries.
    */
   private boolean contradicts(EntryId last, Lineage other) {
     long common = Math.min(last.index(), state.positions.commitIndex());
+    EntryId oldest = other.earliestStart();
     return contradicts(last, other.nonceAt(last.index()))
-        || Lineage.differ(state.lineage.nonceAt(common), other.nonceAt(common));
+        || Lineage.differ(state.lineage.nonceAt(common), other.nonceAt(common))
+        || (isBeyondComparison(other) && contradicts(oldest, other.nonceAt(oldest.index())));
+  }
+
+  /** Returns whether the other lineage has dropped its terms through this node's commit index. */
+  boolean isBeyondComparison(Lineage other) {
+    long commitIndex = state.positions.commitIndex();
+    return commitIndex > 0 && other.isFull() && other.earliestStart().index() > commitIndex;
   }
 
   private boolean contradicts(EntryId id, long nonce) {

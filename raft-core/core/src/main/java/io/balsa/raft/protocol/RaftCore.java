@@ -214,6 +214,11 @@ public final class RaftCore {
     return contradictionGuard.contradicts(snapshot);
   }
 
+  /** Returns whether a snapshot has forgotten all terms of this node's committed entries, so that a contradiction may be hidden. */
+  public boolean isBeyondComparison(SnapshotMeta snapshot) {
+    return contradictionGuard.isBeyondComparison(Lineage.decode(snapshot.lineage()));
+  }
+
   /** Returns why the latest {@link Input.TimePassed} has started a leadership transfer. */
   public String transferReason() {
     return leadershipTransfer.explanation();

@@ -9,6 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.raft.message.Message.AppendRequest;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.log.Lineage;
 import java.util.List;
@@ -49,6 +52,48 @@ final class ContradictionTest {
 
     assertThatThrownBy(() -> node.step(new Input.SnapshotReceived(C, other)))
         .isInstanceOf(DataCorruptionException.Outvoted.class);
+  }
+
+  /** The other history was still in a term below 5 at index 9, so it lacks the committed entry 3@t7. */
+  @Test
+  void snapshotThatHasForgottenTheCommittedIndexContradictsByItsOldestTerm() {
+    CoreUnderTest node = committedThrough(id(3, 7));
+
+    assertThatThrownBy(() -> node.step(new Input.SnapshotReceived(C, snapshotOfTermsFrom(5))))
+        .isInstanceOf(DataCorruptionException.Outvoted.class);
+  }
+
+  @Test
+  void memberThatHasMissedAllRememberedTermsCatchesUpUnverified() {
+    CoreUnderTest node = committedThrough(id(3, 7));
+    SnapshotMeta snapshot = snapshotOfTermsFrom(8);
+    assertThat(node.isBeyondComparison(snapshot)).isTrue();
+    assertThat(CoreUnderTest.follower(1).isBeyondComparison(snapshot)).isFalse();
+
+    node.step(new Input.SnapshotReceived(C, snapshot));
+    assertThat(node.commitIndex()).isEqualTo(snapshot.index());
+    assertThat(node.isBeyondComparison(snapshot)).isFalse();
+  }
+
+  private static CoreUnderTest committedThrough(EntryId last) {
+    CoreUnderTest node = CoreUnderTest.follower(1, 1, 1);
+    List<Entry> entries = List.of(Lineage.firstEntry(last, 7));
+    node.receive(B, new AppendRequest(last.term(), id(2, 1), 0, entries, last.index()));
+    node.receive(C, CoreUnderTest.heartbeat(1_000, 0, 0));
+    node.completeWrites();
+    return node;
+  }
+
+  /** Returns a snapshot with a full lineage, which begins at index 10 with this term. */
+  private static SnapshotMeta snapshotOfTermsFrom(long first) {
+    Lineage lineage = Lineage.EMPTY;
+    for (int i = 0; i < Lineage.TERMS_MAX; i++) {
+      lineage =
+          lineage.with(Lineage.firstEntry(id(10L + i, first + (i == 0 ? 0 : 10 + i)), 100 + i));
+    }
+    Membership voters = Membership.ofVoters(List.of(CoreUnderTest.A, B, C));
+    return new SnapshotMeta(
+        lineage.latestStart(), new MembershipEntry(EntryId.ZERO, voters), 0, lineage.encode());
   }
 
   @Test

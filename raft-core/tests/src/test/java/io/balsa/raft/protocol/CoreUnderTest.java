@@ -174,6 +174,10 @@ final class CoreUnderTest {
     return advance(core.nextDeadline() - now);
   }
 
+  boolean isBeyondComparison(SnapshotMeta snapshot) {
+    return core.isBeyondComparison(snapshot);
+  }
+
   long nextDeadline() {
     return core.nextDeadline();
   }

@@ -25,7 +25,10 @@ public final class Lineage {
   /** The nonce of an entry that precedes all known terms. It matches every other nonce. */
   public static final long UNKNOWN = 0;
 
-  /** The maximum number of terms in a lineage. Older terms are dropped, because each snapshot and each log's base stores a copy. */
+  /**
+   * The maximum number of terms in a lineage. Older terms are dropped, because each snapshot and each log's base stores a copy.
+   * Raising it changes a format: earlier builds ignore a longer lineage, and refuse a snapshot whose lineage exceeds 2 KiB.
+   */
   public static final int TERMS_MAX = 64;
 
   private static final int TERM = 0;
@@ -113,6 +116,16 @@ public final class Lineage {
   public EntryId latestStart() {
     int at = starts.length - FIELDS;
     return at < 0 ? EntryId.ZERO : new EntryId(starts[at + TERM], starts[at + INDEX]);
+  }
+
+  /** Returns the first entry of the oldest remembered term, or {@link EntryId#ZERO}. */
+  public EntryId earliestStart() {
+    return starts.length == 0 ? EntryId.ZERO : new EntryId(starts[TERM], starts[INDEX]);
+  }
+
+  /** Returns whether older terms may have been dropped. */
+  public boolean isFull() {
+    return starts.length == TERMS_MAX * FIELDS;
   }
 
   @Override
