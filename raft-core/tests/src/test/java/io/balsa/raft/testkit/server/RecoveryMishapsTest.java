@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Participation;
+import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.World;
 import java.util.ArrayList;
@@ -43,6 +44,39 @@ final class RecoveryMishapsTest {
 
     servers.awaitReady();
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  /** The group that n1 remembers has been deleted, so no member of it can contradict n1. */
+  @Test
+  void formerOnlyHostStopsServingWhenItLearnsOfARecovery() {
+    servers.declaredGroups = List.of("a");
+    servers.seeds = "n1=n1";
+    servers.start("n1");
+    servers.admin().bootstrap();
+    servers.admin().setReplicas(1);
+    servers.awaitReady();
+    servers.crash("n1");
+    MemoryDisk image = servers.disk("n1").copy();
+    servers.start("n1");
+    servers.grow("n2", "n3");
+    servers.admin().setReplicas(3);
+    servers.awaitReady();
+    servers.wipe("n2", "n3");
+    servers.admin().recover(List.of("n2", "n3"));
+    servers.awaitReady();
+    servers.admin().deleteGroup("a");
+    world.sleep(10 * World.SECOND);
+
+    servers.crash("n1");
+    servers.disk("n1").restore(image);
+    servers.seeds = "n1=n1,n2=n2,n3=n3";
+    List<RaftNode<?>> opened = new ArrayList<>();
+    servers.start("n1").onOpen("a", opened::add);
+
+    assertThat(
+            world.await(
+                () -> !opened.isEmpty() && opened.getLast().stopped().isDone(), 30 * World.SECOND))
+        .isTrue();
   }
 
   @Test
