@@ -150,8 +150,8 @@ public final class DivergenceCheck implements ComparisonState.Observer {
   }
 
   /** Returns how the replica has diverged, and what to do; empty if it hasn't. */
-  public String finding() {
-    return isEnabled() ? quarantine.finding() : "";
+  public Optional<Finding> finding() {
+    return isEnabled() ? quarantine.finding() : Optional.empty();
   }
 
   /**

@@ -21,15 +21,6 @@ import java.util.function.Supplier;
 
 /** The divergence checks of all replicas of a host. Provides their threads, and limits how often they compare. Thread-safe. */
 public final class DivergenceChecks implements AutoCloseable {
-  /**
-   * Replaces a finding whose text couldn't be stored before a restart. It blames the start, so that a rolling upgrade halts in case
-   * of doubt.
-   */
-  public static final String LOST_FINDING =
-      Findings.AT_START
-          + "it was already in quarantine, so this replica serves no clients. The disk was too full to store the reason:"
-          + " look for \"has diverged\" in the host's log before this start";
-
   /** The shortest time from a command until the comparison round that covers it, in election timeouts. */
   private static final int PAUSE_ELECTIONS_MIN = 5;
 
@@ -80,8 +71,8 @@ public final class DivergenceChecks implements AutoCloseable {
       String name,
       RaftNode<?> node,
       SessionStateMachine<?> machine,
-      String finding,
-      Consumer<String> store,
+      Optional<Finding> finding,
+      Consumer<Optional<Finding>> store,
       BiConsumer<SnapshotMeta, Supplier<Snapshot>> setAside) {
     long group = node.status().group().value();
     DivergenceCheck check =

@@ -5,25 +5,22 @@ import io.balsa.raft.model.NodeId;
 
 /** The texts that tell operators about a divergence. */
 record Findings(String group, String machineClass) {
-  /**
-   * The prefix of the finding for a replica that has never agreed with its group since it started. A later start looks for this
-   * prefix in the stored finding.
-   */
-  static final String AT_START = "at its start, ";
-
   private static final String CAUSES =
       "A release has changed a command, or the code uses a clock, random numbers or the order of a hash table";
 
-  String diverged(boolean inResults, Entries entries) {
-    return ("%s has computed %s than its group in the log entries %d to %d, so this replica serves no clients. %s."
-            + " Go back to the former release or correct the code. If the replica still differs, call RaftAdmin.repairGroup(\"%s\")")
-        .formatted(
-            machineClass,
-            inResults ? "other results or events" : "another state",
-            entries.fromIndex(),
-            entries.throughIndex(),
-            CAUSES,
-            group);
+  Finding diverged(Finding.Kind kind, Entries entries) {
+    return new Finding(
+        kind,
+        ("%s%s has computed %s than its group in the log entries %d to %d, so this replica serves no clients. %s."
+                + " Go back to the former release or correct the code. If the replica still differs, call RaftAdmin.repairGroup(\"%s\")")
+            .formatted(
+                kind.isAtStart() ? "at its start, " : "",
+                machineClass,
+                kind.isInResults() ? "other results or events" : "another state",
+                entries.fromIndex(),
+                entries.throughIndex(),
+                CAUSES,
+                group));
   }
 
   String lostHistory(NodeId winner, Entries entries) {

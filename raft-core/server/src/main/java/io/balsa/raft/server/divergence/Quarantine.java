@@ -22,13 +22,9 @@ final class Quarantine {
 
   final Findings findings;
   private final NodeId self;
-  private final Consumer<String> store;
+  private final Consumer<Optional<Finding>> store;
 
-  /**
-   * Why the replica has diverged; empty if it hasn't. Stored in a file, because a replay without a leader may not reach the log
-   * entry that revealed the divergence.
-   */
-  private volatile String finding;
+  private volatile Optional<Finding> finding;
 
   /** Whether any comparison of this replica with its group has had an outcome since the replica started. */
   private volatile boolean isCompared;
@@ -61,19 +57,19 @@ final class Quarantine {
       String group,
       NodeId self,
       SessionStateMachine<?> machine,
-      String finding,
-      Consumer<String> store) {
+      Optional<Finding> finding,
+      Consumer<Optional<Finding>> store) {
     this.findings = new Findings(group, machine.describeClass());
     this.self = self;
     this.finding = finding;
     this.store = store;
-    this.isOnProbation = finding.isEmpty() || finding.startsWith(Findings.AT_START);
+    this.isOnProbation = finding.isEmpty() || finding.get().kind().isAtStart();
     onLoaded(machine.comparisonState().comparison(), machine.comparisonState().loaded());
   }
 
   /** Returns whether the replica is quarantined, so that it must neither answer clients nor send snapshots. */
   boolean holds(Comparison now) {
-    return !finding.isEmpty()
+    return finding.isPresent()
         || now.contradiction().isPresent()
         || now.diverged().contains(self)
         || hasReplayedDispute(now);
@@ -83,7 +79,7 @@ final class Quarantine {
     return !earned.hasAgreed() && !now.diverged().isEmpty() && now.disputedAt() != loadedDispute;
   }
 
-  String finding() {
+  Optional<Finding> finding() {
     return finding;
   }
 
@@ -107,7 +103,7 @@ final class Quarantine {
     boolean isListed = now.diverged().contains(self) && members.voters().size() > 1;
     if (isContradicted(now)) {
       return Standing.CONTRADICTED;
-    } else if (!finding.isEmpty() || isListed) {
+    } else if (finding.isPresent() || isListed) {
       return Standing.SUSPECT;
     } else if (hasReplayedDispute(now)) {
       return Standing.REPLAYED;
@@ -178,9 +174,8 @@ final class Quarantine {
   private void impose(Comparison now) {
     earned = Standing.LOADED;
     if (finding.isEmpty()) {
-      finding =
-          (isOnProbation ? Findings.AT_START : "")
-              + findings.diverged(now.contradiction().isPresent(), suspects(now));
+      Finding.Kind kind = Finding.Kind.of(now.contradiction().isPresent(), isOnProbation);
+      finding = Optional.of(findings.diverged(kind, suspects(now)));
       store.accept(finding);
     }
     if (!isLogged) {
@@ -189,15 +184,15 @@ final class Quarantine {
           "{}: its replica of {} has diverged",
           self,
           findings.group(),
-          new DivergenceException(finding));
+          new DivergenceException(finding.orElseThrow().text()));
     }
   }
 
   /** Ends the quarantine, because the replica agrees with its group, or there is nothing to compare. */
   void lift(Comparison now, Standing standing) {
-    if (!finding.isEmpty()) {
-      finding = "";
-      store.accept("");
+    if (finding.isPresent()) {
+      finding = Optional.empty();
+      store.accept(finding);
       log.info("{}: its replica of {} serves again", self, findings.group());
     }
     if (standing.equals(Standing.CONFIRMED)) {

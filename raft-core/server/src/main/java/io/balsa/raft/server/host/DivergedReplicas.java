@@ -6,6 +6,7 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.divergence.DivergenceCheck;
+import io.balsa.raft.server.divergence.Finding;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.List;
@@ -22,7 +23,7 @@ record DivergedReplicas(ServerContext server, Replicas replicas) {
         .ifPresent(check ->
             report
                 .setComparing(check.isPending())
-                .setDivergence(check.finding())
+                .setDivergence(check.finding().map(Finding::text).orElse(""))
                 .setLostHistory(check.loss())
                 .setCanRefill(check.canRefill()));
   }
@@ -38,7 +39,7 @@ record DivergedReplicas(ServerContext server, Replicas replicas) {
    */
   void replace(AdminRequest.Replica request) {
     long group = request.getGroup();
-    String finding = server.checks().of(group).map(DivergenceCheck::finding).orElse("");
+    Optional<Finding> finding = server.checks().of(group).flatMap(DivergenceCheck::finding);
     Replica replica = replicas.get(group);
     if (finding.isEmpty() || replica == null || replicas.tasks.isBusy(group)) {
       throw new IllegalStateException("it runs no diverged replica of g" + group);

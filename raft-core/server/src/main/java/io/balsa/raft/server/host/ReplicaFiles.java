@@ -6,7 +6,7 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.StorageException;
-import io.balsa.raft.server.divergence.DivergenceChecks;
+import io.balsa.raft.server.divergence.Finding;
 import io.balsa.raft.server.host.MarkerFiles.Flag;
 import io.balsa.raft.server.host.SupersededReplicas.Cause;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
@@ -84,12 +84,12 @@ final class ReplicaFiles {
   final SupersededReplicas superseded;
 
   /** The descriptions of divergence that still have to be stored, by group id. Used only on the lane. */
-  private final Map<Long, Finding> unwrittenFindings = new HashMap<>();
+  private final Map<Long, Unwritten> unwrittenFindings = new HashMap<>();
 
   /** The descriptions of outvoted replicas that still have to be stored in {@code damaged/}, by group id. */
   private final Map<Long, String> unwrittenOutvotings = new ConcurrentSkipListMap<>();
 
-  private record Finding(String text, CompletableFuture<Void> stopped) {}
+  private record Unwritten(Optional<Finding> finding, CompletableFuture<Void> stopped) {}
 
   private interface Step<T> {
     T run() throws IOException;
@@ -272,22 +272,21 @@ final class ReplicaFiles {
         .or(() -> Optional.ofNullable(damagedMarks.contents().get(group)));
   }
 
-  /** Returns the stored description of how the replica has diverged, or "". */
-  String divergence(long group) {
-    boolean isFlagged = marksOf(group).hasFlag(group, Flag.DIVERGED);
-    return divergedMarks
-        .contents()
-        .getOrDefault(group, isFlagged ? DivergenceChecks.LOST_FINDING : "");
+  /** Returns how the replica has diverged, if that is stored. */
+  Optional<Finding> divergence(long group) {
+    return Optional.ofNullable(divergedMarks.contents().get(group))
+        .or(() -> Optional.of("").filter(_ -> marksOf(group).hasFlag(group, Flag.DIVERGED)))
+        .map(Finding::ofMarkerFile);
   }
 
   /**
    * Stores the description of a replica's divergence in the background, or deletes it if it is empty. Does nothing once the
    * replica has stopped, because a new replica may have replaced it. Thread-safe.
    */
-  void markDivergedSoon(long group, String finding, CompletableFuture<Void> stopped) {
+  void markDivergedSoon(long group, Optional<Finding> finding, CompletableFuture<Void> stopped) {
     lane.execute(() -> {
       if (!stopped.isDone()) {
-        unwrittenFindings.put(group, new Finding(finding, stopped));
+        unwrittenFindings.put(group, new Unwritten(finding, stopped));
         writeFinding(group);
       }
     });
@@ -295,12 +294,12 @@ final class ReplicaFiles {
 
   /** Writes the group's latest finding. Retries while the disk is full, because the replica reports each finding only once. */
   private void writeFinding(long group) {
-    Finding finding = unwrittenFindings.remove(group);
+    Unwritten finding = unwrittenFindings.remove(group);
     if (finding == null || finding.stopped.isDone()) {
       return;
     }
     try {
-      storeDivergence(group, finding.text);
+      storeDivergence(group, finding.finding);
     } catch (StorageException e) {
       if (!StorageException.isShortage(e)) {
         throw e;
@@ -311,13 +310,13 @@ final class ReplicaFiles {
   }
 
   /** Stores a finding, or deletes it if it is empty. */
-  private void storeDivergence(long group, String finding) {
+  private void storeDivergence(long group, Optional<Finding> finding) {
     synchronized (lockOf(group)) {
       if (finding.isEmpty()) {
         divergedMarks.remove(group);
         marksOf(group).setFlag(group, Flag.DIVERGED, false);
       } else {
-        markOrFlag(group, Flag.DIVERGED, () -> divergedMarks.putIfAbsent(group, finding));
+        markOrFlag(group, Flag.DIVERGED, () -> divergedMarks.put(group, finding.get().text()));
       }
     }
   }
@@ -372,7 +371,7 @@ final class ReplicaFiles {
           superseded.finish(GroupId.of(group), state, causeOfReplacement(group));
           return state;
         }));
-    storeDivergence(group, "");
+    storeDivergence(group, Optional.empty());
     synchronized (lockOf(group)) {
       marksOf(group).setFlag(group, Flag.OUTVOTED, false);
       damagedMarks.remove(group);

@@ -1,6 +1,7 @@
 package io.balsa.raft.server.host;
 
 import io.balsa.raft.server.divergence.DivergenceCheck;
+import io.balsa.raft.server.divergence.Finding;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.Stops;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
@@ -103,7 +104,7 @@ final class ReplicaHealth {
     if (check == null) {
       return Optional.empty();
     }
-    return Stream.of(check.finding(), check.loss())
+    return Stream.of(check.finding().map(Finding::text).orElse(""), check.loss())
         .filter(text -> !text.isEmpty())
         .findFirst()
         .map(text -> " has diverged: " + text)
