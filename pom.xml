@@ -66,6 +66,7 @@
       io/balsa/raft/s3/*.java,
       io/balsa/raft/archive/*.java,
       io/balsa/raft/server/*.java,
+      io/balsa/raft/server/former/FormerData.java,
       io/balsa/raft/objects/*.java,
       io/balsa/raft/testkit/*.java,
       io/balsa/raft/testkit/checker/*.java,

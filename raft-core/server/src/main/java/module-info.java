@@ -16,6 +16,7 @@ module io.balsa.raft.server {
   requires static org.jspecify;
 
   exports io.balsa.raft.server;
+  exports io.balsa.raft.server.former;
 
   // Picocli sets options and calls commands by reflection.
   opens io.balsa.raft.server to

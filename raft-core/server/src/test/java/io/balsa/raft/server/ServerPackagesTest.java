@@ -18,27 +18,28 @@ final class ServerPackagesTest {
 
   /** What each package may use besides {@code wire}: only packages above it. The API in the root uses all, and none uses it. */
   private static final Map<String, List<String>> ALLOWED =
-      Map.of(
-          "rpc",
-          List.of(),
-          "events",
-          List.of("rpc"),
-          "settings",
-          List.of("rpc"),
-          "metadata",
-          List.of("rpc"),
-          "client",
-          List.of("events", "rpc"),
-          "locks",
-          List.of("client", "events", "rpc"),
-          "admin",
-          List.of("client", "metadata", "rpc"),
-          "controller",
-          List.of("metadata", "settings"),
-          "divergence",
-          List.of("settings"),
-          "host",
-          List.of("divergence", "controller", "locks", "metadata", "settings", "events", "rpc"));
+      Map.ofEntries(
+          Map.entry("rpc", List.of()),
+          Map.entry("events", List.of("rpc")),
+          Map.entry("settings", List.of("rpc")),
+          Map.entry("metadata", List.of("rpc")),
+          Map.entry("client", List.of("events", "rpc")),
+          Map.entry("locks", List.of("client", "events", "rpc")),
+          Map.entry("admin", List.of("client", "metadata", "rpc")),
+          Map.entry("controller", List.of("metadata", "settings")),
+          Map.entry("divergence", List.of("settings")),
+          Map.entry("former", List.of("metadata")),
+          Map.entry(
+              "host",
+              List.of(
+                  "former",
+                  "divergence",
+                  "controller",
+                  "locks",
+                  "metadata",
+                  "settings",
+                  "events",
+                  "rpc")));
 
   @Test
   void packagesDependOneWay() {

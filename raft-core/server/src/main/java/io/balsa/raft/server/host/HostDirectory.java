@@ -12,6 +12,7 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.RaftException;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.former.FormerFolders;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.settings.ServerSettings;
 import io.balsa.raft.spi.LogStore;
@@ -84,8 +85,6 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
       }
       repair(String.valueOf(e.getMessage()));
       return opener.get();
-    } finally {
-      warnOfKeptData();
     }
   }
 
@@ -149,23 +148,8 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
   @Override
   public void clear() throws IOException {
     repair.clear(log(), List.of(snapshots(), states()), ReplicaFiles.mayHaveOnlyCopy(disk, root));
-    SupersededReplicas.keepUnfinished(disk, root, runtime.currentTimeMillis());
+    new FormerFolders(disk, root).keepUnfinished(runtime.currentTimeMillis());
     ReplicaFiles.deleteMarks(disk, root);
-  }
-
-  private void warnOfKeptData() {
-    try {
-      SupersededReplicas.warnOfKeptData(
-          settings.self(),
-          repair.listKept(List.of(log(), snapshots(), states())),
-          "'Where a repair keeps the former files' in docs/library/lost-data.md");
-    } catch (IOException e) {
-      log.warn(
-          "{}: can't look for data that a repair has kept in {}: {}",
-          settings.self(),
-          root,
-          e.toString());
-    }
   }
 
   /**

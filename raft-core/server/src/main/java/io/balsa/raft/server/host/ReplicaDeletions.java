@@ -92,7 +92,15 @@ final class ReplicaDeletions {
       files.storeOutvoting(id.value()); // Otherwise, a crash would leave a copy that expires.
       server
           .host()
-          .useStores(id, (store, snapshots) -> files.superseded.begin(id, store, snapshots));
+          .useStores(
+              id,
+              (store, snapshots) ->
+                  files.superseded.begin(
+                      id,
+                      files.nameOf(id.value()),
+                      files.reasonToKeep(id.value()),
+                      store,
+                      snapshots));
       return true;
     } catch (StorageException e) {
       String failure = replicas.failures.addFailedCopy(id.value(), e);

@@ -7,8 +7,10 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.divergence.Finding;
+import io.balsa.raft.server.former.FormerData.Reason;
+import io.balsa.raft.server.former.FormerFolders;
 import io.balsa.raft.server.host.MarkerFiles.Flag;
-import io.balsa.raft.server.host.SupersededReplicas.Cause;
+import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
@@ -42,7 +44,7 @@ final class ReplicaFiles {
    *   damaged/ID         describes the damage of a replica, which must not run again
    *   diverged/ID        describes how a replica differs from its group
    *   kind               whether the replicas are those of a data host or of a witness
-   *   superseded/        see SupersededReplicas
+   *   superseded/        see FormerFolders
    *   imports/           the scratch directories of Imports
    *   probe/             the scratch directory of Machines
    *
@@ -148,7 +150,7 @@ final class ReplicaFiles {
     return marks(disk, root, DAMAGED).contents().values().stream()
             .anyMatch(ReplicaFiles::describesOutvoting)
         || !marks(disk, root, RUNNING).flagged(Flag.OUTVOTED).isEmpty()
-        || !SupersededReplicas.listUnfinished(disk, root).isEmpty()
+        || !new FormerFolders(disk, root).listUnfinished().isEmpty()
         || hasUnlisted(disk, root);
   }
 
@@ -163,7 +165,7 @@ final class ReplicaFiles {
         || (disk.exists(root.resolve(STATE))
             && disk.list(root.resolve(STATE)).stream()
                 .anyMatch(name ->
-                    (name.matches(ID) || name.startsWith(SupersededReplicas.STATE_PREFIX))
+                    (name.matches(ID) || name.startsWith(FormerFolders.STATE_PREFIX))
                         && !running.contains(name)));
   }
 
@@ -368,7 +370,7 @@ final class ReplicaFiles {
     Path state = root.resolve(STATE).resolve(Long.toString(group));
     delete(
         onDisk(() -> {
-          superseded.finish(GroupId.of(group), state, causeOfReplacement(group));
+          superseded.finish(GroupId.of(group), state);
           return state;
         }));
     storeDivergence(group, Optional.empty());
@@ -379,11 +381,17 @@ final class ReplicaFiles {
     }
   }
 
-  private Cause causeOfReplacement(long group) {
+  Reason reasonToKeep(long group) {
     if (isOutvoted(group)) {
-      return Cause.OUTVOTED;
+      return Reason.OUTVOTED;
     }
-    return damagedMarks.contains(group) ? Cause.DAMAGE : Cause.RECOVERY;
+    return damagedMarks.contains(group) ? Reason.DAMAGED : Reason.RECOVERY;
+  }
+
+  String nameOf(long group) {
+    return group == Metadata.GROUP
+        ? Metadata.NAME
+        : running.getOrDefault(group, deleted.getOrDefault(group, ""));
   }
 
   private void delete(Path path) {

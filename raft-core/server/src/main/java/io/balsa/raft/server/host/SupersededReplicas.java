@@ -8,11 +8,15 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.former.FormerData;
+import io.balsa.raft.server.former.FormerData.Reason;
+import io.balsa.raft.server.former.FormerFolder;
+import io.balsa.raft.server.former.FormerFolder.Part;
+import io.balsa.raft.server.former.FormerFolders;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
@@ -21,22 +25,24 @@ import io.balsa.raft.spi.SnapshotParts;
 import io.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the replicas that a recovery, a repair or a doubtful snapshot has replaced, because they may have the only copy of lost
- * commands. Each becomes a directory with {@code log}, {@code snapshots} and {@code state}. Most copies are deleted after the
- * retention, but only an operator deletes that of an outvoted replica (decision 85). Calls for the same group must not overlap.
+ * Makes the {@link FormerFolders} of a running host, and deletes those that expire (decision 85). Blocks, unless a method says
+ * otherwise. Calls for the same group must not overlap.
  */
 final class SupersededReplicas {
   private static final Logger log = LoggerFactory.getLogger(SupersededReplicas.class);
@@ -48,38 +54,22 @@ final class SupersededReplicas {
    */
   private static final long UNCOMPARED_BYTES_MAX = 64L << 20;
 
-  private static final String DIRECTORY = "superseded";
+  private static final String UNCOMPARED_DRAFT = "-uncompared.tmp";
 
-  /** Why a replica was replaced. The name of its copy consists of the group, the cause's infix and the time. */
-  enum Cause {
-    RECOVERY("-"),
-    /** The group has all the replica's commands. Only such a copy may be deleted before the end of its retention. */
-    DAMAGE("-damaged-"),
-    /** A majority continues without some of the replica's commands. */
-    OUTVOTED("-outvoted-"),
-    /** A crash has interrupted the copy, and the record of its cause is lost. The replica may have been outvoted. */
-    UNKNOWN("-unfinished-");
+  /** How often the host looks for copies that an operator has deleted by hand. */
+  private static final Duration RECHECK_PAUSE = Duration.ofMinutes(1);
 
-    private final String infix;
-
-    Cause(String infix) {
-      this.infix = infix;
-    }
-  }
-
-  /**
-   * If the state machines have a volume of their own, a copy's state stays on that volume, in a directory named by this prefix
-   * and the copy's name.
-   */
-  static final String STATE_PREFIX = "superseded-";
+  private record Copy(FormerFolder folder, FormerData data) {}
 
   private final ServerContext server;
   private final RaftRuntime.Lane lane;
   private final Disk disk;
-  private final Path root;
-  private final Path states;
+  private final FormerFolders folders;
   private final Predicate<GroupRecord> isHealthy;
   private final AtomicLong uncomparedBytes = new AtomicLong();
+
+  /** The finished copies, by name. */
+  private final Map<String, Copy> copies = new ConcurrentSkipListMap<>();
 
   private SupersededReplicas(
       ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) {
@@ -87,8 +77,7 @@ final class SupersededReplicas {
     this.lane = lane;
     this.isHealthy = isHealthy;
     this.disk = server.settings().disk();
-    this.root = server.settings().directory().resolve(DIRECTORY);
-    this.states = server.settings().directory().resolve(ReplicaFiles.STATE);
+    this.folders = new FormerFolders(disk, server.settings().directory());
   }
 
   /**
@@ -98,32 +87,42 @@ final class SupersededReplicas {
   static SupersededReplicas open(
       ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy)
       throws IOException {
-    SupersededReplicas copies = new SupersededReplicas(server, lane, isHealthy);
-    copies.disk.createDirectories(copies.root);
-    copies.disk.createDirectories(copies.states);
-    Stream<String> ofStates =
-        copies.disk.list(copies.states).stream()
-            .filter(name -> name.startsWith(STATE_PREFIX))
-            .map(name -> name.substring(STATE_PREFIX.length()));
-    copies.retain(
-        Stream.concat(copies.disk.list(copies.root).stream(), ofStates)
-            .distinct()
-            .filter(name -> !isUnfinished(name)) // Its replica will finish or abandon it.
-            .map(copies.root::resolve)
-            .toList());
-    return copies;
+    SupersededReplicas opened = new SupersededReplicas(server, lane, isHealthy);
+    Path root = opened.folders.root();
+    opened.disk.createDirectories(root);
+    opened.disk.createDirectories(root.resolveSibling(Part.STATE.directory()));
+    for (String name : opened.disk.list(root)) {
+      if (name.endsWith(UNCOMPARED_DRAFT)) {
+        opened.deleteQuietly(root.resolve(name));
+      }
+    }
+    opened.retain(opened.folders.list());
+    return opened;
   }
 
-  /** Copies the log and the snapshot of a closed replica, as far as they are readable. {@link #finish} must follow its deletion from the stores. */
-  void begin(GroupId group, LogStore store, SnapshotStore snapshots) {
-    Path copy = unfinished(group);
+  /** Returns the finished copies, beginning with the oldest. Thread-safe; doesn't block. */
+  List<FormerData> list() {
+    return copies.values().stream()
+        .map(Copy::data)
+        .sorted(Comparator.comparing(FormerData::time))
+        .toList();
+  }
+
+  /**
+   * Stores the reason, and copies the log and the snapshot of a closed replica as far as they are readable. {@link #finish} must
+   * follow its deletion from the stores.
+   *
+   * @param name the name of the group; "" if it is unknown
+   */
+  void begin(GroupId group, String name, Reason reason, LogStore store, SnapshotStore snapshots) {
+    Path copy = folders.unfinished(group);
     try {
-      disk.deleteAll(copy);
+      folders.prepare(
+          copy, FormerFolder.of(group, name, reason, server.runtime().currentTimeMillis()));
       try (LogStore target = FileLogStore.on(disk, copy.resolve("log"), CHUNK_BYTES)) {
         copyLog(group, store, target);
       } catch (DataCorruptionException e) {
-        log.warn(
-            "{}: keeps only a part of the log of {}: {}", server.name(), group, e.getMessage());
+        log.warn("{}: keeps only a part of the log of {}: {}", server.name(), name, e.getMessage());
       }
       try (SnapshotStore target = FileSnapshotStore.on(disk, copy.resolve("snapshots"))) {
         copySnapshot(group, snapshots, target);
@@ -131,7 +130,7 @@ final class SupersededReplicas {
         if (DataCorruptionException.findIn(e).isEmpty()) {
           throw e;
         }
-        log.warn("{}: keeps no snapshot of {}: {}", server.name(), group, e.getMessage());
+        log.warn("{}: keeps no snapshot of {}: {}", server.name(), name, e.getMessage());
       }
     } catch (IOException | StorageException e) {
       abandon(group);
@@ -144,21 +143,21 @@ final class SupersededReplicas {
    * is only logged, because the quorum may need this replica.
    */
   void keepUncompared(GroupId group, String name, SnapshotMeta meta, Supplier<Snapshot> state) {
-    Path copy = root.resolve(group + "-uncompared.tmp");
+    Path copy = folders.root().resolve("g" + group.value() + UNCOMPARED_DRAFT);
     AtomicLong bytes = new AtomicLong();
-    Path finished = root.resolve(group + "-uncompared-" + server.runtime().currentTimeMillis());
-    String outcome = "stays in " + finished + " for " + server.settings().retention();
+    FormerFolder folder =
+        FormerFolder.of(group, name, Reason.UNCOMPARED, server.runtime().currentTimeMillis());
+    String outcome = "stays in " + pathOf(folder) + " for " + server.settings().retention();
     try {
-      disk.deleteAll(copy);
+      folders.prepare(copy, folder);
       try (Snapshot captured = state.get();
           SnapshotStore snapshots = FileSnapshotStore.on(disk, copy.resolve("snapshots"));
           LogStore entries = FileLogStore.on(disk, copy.resolve("log"), CHUNK_BYTES)) {
         storeWithinLimit(captured, snapshots.create(group, meta), bytes);
         OfflineLog.bootstrap(entries, group, meta.last(), meta.membership().membership());
       }
-      disk.rename(copy, finished);
-      deleteLater(finished);
-      disk.force(root);
+      folders.publish(copy, folder);
+      retain(List.of(folder));
       lane.schedule(server.settings().retention(), () -> uncomparedBytes.addAndGet(-bytes.get()));
     } catch (IOException | RuntimeException e) {
       deleteQuietly(copy);
@@ -199,43 +198,14 @@ final class SupersededReplicas {
 
   /** Deletes what {@link #begin} has written for a replica that is still in the stores. */
   void abandon(GroupId group) {
-    deleteQuietly(unfinished(group));
-  }
-
-  /**
-   * Gives the copies that a crash has interrupted a final name, when the host's log is repaired. Only that log knew whether a
-   * replica was already deleted, so the next start would {@link #abandon} what may be its only copy.
-   *
-   * @param directory the directory of the host, which must not be running
-   */
-  static void keepUnfinished(Disk disk, Path directory, long nowMillis) throws IOException {
-    Path root = directory.resolve(DIRECTORY);
-    for (String name : listUnfinished(disk, directory)) {
-      disk.rename(
-          root.resolve(name), root.resolve(name.replace(".tmp", Cause.UNKNOWN.infix + nowMillis)));
-    }
-    if (disk.exists(root)) {
-      disk.force(root);
-    }
-  }
-
-  /** Returns the names of the copies that have begun, but aren't finished. Their states may still be in the host's {@code state}. */
-  static List<String> listUnfinished(Disk disk, Path directory) throws IOException {
-    Path root = directory.resolve(DIRECTORY);
-    return disk.exists(root)
-        ? disk.list(root).stream().filter(SupersededReplicas::isUnfinished).toList()
-        : List.of();
-  }
-
-  private static boolean isUnfinished(String name) {
-    return name.matches("g\\d+\\.tmp");
+    deleteQuietly(folders.unfinished(group));
   }
 
   private void deleteQuietly(Path copy) {
     try {
       if (disk.exists(copy)) {
         disk.deleteAll(copy);
-        disk.force(root);
+        disk.force(folders.root());
       }
     } catch (IOException e) {
       log.warn("{}: can't delete {}", server.name(), copy, e);
@@ -246,69 +216,69 @@ final class SupersededReplicas {
    * Completes the copy that {@link #begin} has started, if any, by moving the state machine's directory into it. This also works
    * after a crash.
    */
-  void finish(GroupId group, Path state, Cause cause) throws IOException {
-    Path copy = unfinished(group);
-    if (!disk.exists(copy)) {
+  void finish(GroupId group, Path state) throws IOException {
+    FormerFolder copy =
+        folders.finish(group, state, server.runtime().currentTimeMillis()).orElse(null);
+    if (copy == null) {
       return;
-    }
-    Path finished = root.resolve(group + cause.infix + server.runtime().currentTimeMillis());
-    if (!disk.exists(copy.resolve("state"))) {
-      disk.createDirectories(state);
-      try {
-        disk.rename(state, copy.resolve("state"));
-        disk.force(copy);
-      } catch (AtomicMoveNotSupportedException e) {
-        disk.rename(state, separateState(finished));
-        disk.force(states);
-      }
-    }
-    disk.rename(copy, finished);
-    disk.force(root);
-    if (!awaitsOperator(finished)) {
+    } else if (!copy.reason().awaitsOperator()) {
       log.warn(
           "{}: keeps its former replica of {} in {} for {}",
           server.name(),
-          group,
-          finished,
+          copy.nameOf(group),
+          pathOf(copy),
           server.settings().retention());
     }
-    retain(List.of(finished));
-  }
-
-  /** Returns whether a copy may have commands that its group has lost without an operator's consent. */
-  private static boolean awaitsOperator(Path copy) {
-    String name = String.valueOf(copy.getFileName());
-    return name.contains(Cause.OUTVOTED.infix) || name.contains(Cause.UNKNOWN.infix);
+    retain(List.of(copy));
   }
 
   /** Schedules the deletion of the copies that expire, and asks the operator to decide about the others. */
-  private void retain(List<Path> copies) throws IOException {
+  private void retain(List<FormerFolder> found) throws IOException {
     List<Path> kept = new ArrayList<>();
-    for (Path copy : copies) {
-      if (!awaitsOperator(copy)) {
-        deleteLater(copy);
-      } else if (disk.exists(separateState(copy))) {
-        kept.addAll(List.of(copy, separateState(copy)));
+    for (FormerFolder copy : found) {
+      copies.put(copy.name(), new Copy(copy, folders.describe(copy)));
+      forgetOnceDeleted(copy);
+      if (copy.reason().awaitsOperator()) {
+        kept.add(pathOf(copy));
       } else {
-        kept.add(copy);
+        copy.group().ifPresent(group -> deleteLater(copy, group));
       }
     }
-    warnOfKeptData(server.settings().self(), kept, "docs/library/former-replica.md");
+    if (!kept.isEmpty()) {
+      log.warn(
+          "{}: a repair has kept former data in {}, which may be the only copy of some commands. Delete it with"
+              + " delete-former-data if the cluster has all your data. See docs/library/former-replica.md",
+          server.name(),
+          kept);
+    }
   }
 
-  /**
-   * Logs the warning about folders that only an operator deletes, unless there are none.
-   *
-   * @param guide where the operator can read about these folders
-   */
-  static void warnOfKeptData(NodeId host, List<Path> folders, String guide) {
-    if (!folders.isEmpty()) {
-      log.warn(
-          "{}: a repair has kept former data in {}, which may be the only copy of some commands. Delete these folders if the"
-              + " cluster has all your data. See {}",
-          host,
-          folders,
-          guide);
+  private void forgetOnceDeleted(FormerFolder copy) {
+    lane.schedule(
+        RECHECK_PAUSE,
+        () -> {
+          try {
+            if (!folders.exists(copy)) {
+              copies.remove(copy.name());
+              return;
+            }
+          } catch (IOException e) {
+            log.debug("{}: can't look for {}", server.name(), pathOf(copy), e);
+          }
+          forgetOnceDeleted(copy);
+        });
+  }
+
+  /** Deletes the finished copy with this name, if there is one. */
+  void delete(String name) {
+    Copy copy = copies.get(name);
+    if (copy != null) {
+      try {
+        folders.delete(copy.folder);
+      } catch (IOException e) {
+        throw new StorageException("can't delete " + pathOf(copy.folder) + ": " + e, e);
+      }
+      copies.remove(name);
     }
   }
 
@@ -317,47 +287,28 @@ final class SupersededReplicas {
    * for each group, as it does for its log.
    */
   void keepOnlyLatest(GroupId group) {
-    List<Long> times = timesOf(group, Cause.DAMAGE);
-    try {
-      for (int i = 0; i < times.size() - 1; i++) {
-        delete(root.resolve(group + Cause.DAMAGE.infix + times.get(i)));
-      }
-    } catch (IOException e) {
-      throw new StorageException("can't use " + root + ": " + e, e);
-    }
+    copiesOf(group, Set.of(Reason.DAMAGED)).reversed().stream()
+        .skip(1)
+        .forEach(copy -> delete(copy.name()));
   }
 
-  /** Returns when the repairs of a group were finished, in milliseconds since 1970 and in rising order. */
+  /** Returns when a group was repaired, in milliseconds since 1970 and in rising order. Doesn't block. */
   List<Long> timesOf(GroupId group) {
-    return Stream.of(Cause.DAMAGE, Cause.OUTVOTED)
-        .flatMap(cause -> timesOf(group, cause).stream())
-        .sorted()
+    return copiesOf(group, Set.of(Reason.DAMAGED, Reason.OUTVOTED)).stream()
+        .map(FormerFolder::millis)
         .toList();
   }
 
-  private List<Long> timesOf(GroupId group, Cause cause) {
-    try {
-      return disk.list(root).stream()
-          .filter(name -> name.matches(group + cause.infix + "\\d{1,18}"))
-          .map(name -> Long.valueOf(name.substring(name.lastIndexOf('-') + 1)))
-          .sorted()
-          .toList();
-    } catch (IOException e) {
-      throw new StorageException("can't list " + root + ": " + e, e);
-    }
+  private List<FormerFolder> copiesOf(GroupId group, Set<Reason> reasons) {
+    return copies.values().stream()
+        .map(Copy::folder)
+        .filter(copy -> copy.group().equals(Optional.of(group)) && reasons.contains(copy.reason()))
+        .sorted(Comparator.comparingLong(FormerFolder::millis))
+        .toList();
   }
 
-  private Path separateState(Path copy) {
-    return states.resolve(STATE_PREFIX + copy.getFileName());
-  }
-
-  private void delete(Path copy) throws IOException {
-    disk.deleteAll(separateState(copy));
-    disk.deleteAll(copy);
-  }
-
-  private Path unfinished(GroupId group) {
-    return root.resolve(group + ".tmp");
+  private Path pathOf(FormerFolder copy) {
+    return folders.root().resolve(copy.name());
   }
 
   private static void copyLog(GroupId group, LogStore source, LogStore target) {
@@ -395,27 +346,23 @@ final class SupersededReplicas {
     }
   }
 
-  private static boolean isCopyOf(GroupRecord group, Path copy) {
-    return String.valueOf(copy.getFileName()).matches(GroupId.of(group.getId()) + "-.*");
-  }
-
   /**
    * Deletes a copy after the retention. If its group isn't healthy then, the retention begins again, because the copy may hold
    * the only remaining data.
    */
-  private void deleteLater(Path copy) {
+  private void deleteLater(FormerFolder copy, GroupId group) {
     lane.schedule(
         server.settings().retention(),
         () -> {
+          GroupRecord record = server.metadata().state().groups().get(group.value());
           try {
-            if (server.metadata().state().groups().values().stream()
-                .anyMatch(group -> isCopyOf(group, copy) && isHealthy.test(group))) {
-              delete(copy);
-            } else {
-              deleteLater(copy);
+            if (record != null && isHealthy.test(record)) {
+              delete(copy.name());
+            } else if (copies.containsKey(copy.name())) {
+              deleteLater(copy, group);
             }
-          } catch (IOException e) {
-            log.warn("{}: can't delete {}", server.name(), copy, e);
+          } catch (StorageException e) {
+            log.warn("{}: {}", server.name(), e.getMessage(), e);
           }
         });
   }
