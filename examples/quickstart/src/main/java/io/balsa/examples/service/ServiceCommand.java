@@ -42,8 +42,8 @@ public abstract class ServiceCommand {
   void serve(
       @Parameters(paramLabel = "NAME") String name,
       @Parameters(paramLabel = "DIRECTORY") Path directory) {
-    RaftServer.Builder builder = RaftServer.builder(name, directory, seeds);
-    builder.allowAdministration(certificate -> true); // only in a trusted network
+    RaftServer.Builder builder =
+        RaftServer.builder(name, directory, seeds).allowLocalAdministration();
     declareGroups.accept(builder);
     RaftServer server = builder.start();
     Runtime.getRuntime().addShutdownHook(new Thread(server::close));

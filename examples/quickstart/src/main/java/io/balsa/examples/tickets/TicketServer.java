@@ -14,7 +14,7 @@ public final class TicketServer {
     RaftServer server =
         RaftServer.builder(name, directory, seeds)
             .group("tickets", ReplicatedObject.hosting(Tickets.class, TicketCounter::new))
-            .allowAdministration(certificate -> true) // only in a trusted network
+            .allowLocalAdministration()
             .start();
     Runtime.getRuntime().addShutdownHook(new Thread(server::close));
   }

@@ -60,7 +60,6 @@ final class GuideFragments {
   RaftServer declareGroup(String name, Path directory, String seeds) {
     return RaftServer.builder(name, directory, seeds)
         .group("tickets", ReplicatedObject.hosting(Tickets.class, TicketCounter::new))
-        .allowAdministration(certificate -> true) // only in a trusted network
         .start();
   }
 

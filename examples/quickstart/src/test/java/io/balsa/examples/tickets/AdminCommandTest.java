@@ -32,7 +32,7 @@ class AdminCommandTest {
     try (var server =
         RaftServer.builder("n1", dir, seeds)
             .groups((name, state) -> JobLeases.hosting().apply(state))
-            .allowAdministration(client -> true)
+            .allowLocalAdministration()
             .start()) {
       assertThat(json(3).get("pending").getAsString()).contains("belongs to no cluster");
       run(0, "SEEDS bootstrap");
@@ -66,6 +66,13 @@ class AdminCommandTest {
       run(0, "SEEDS delete-group own");
       assertThat(run(1, "SEEDS undelete-group own 2999-01-01T00:00:00Z")).contains("since then");
       run(0, "SEEDS undelete-group own");
+    }
+  }
+
+  @Test
+  void localClientAdministersOnlyIfAllowed(@TempDir Path dir) {
+    try (var _ = RaftServer.builder("n1", dir, seeds).start()) {
+      assertThat(run(1, "SEEDS bootstrap")).contains("allowAdministration");
     }
   }
 

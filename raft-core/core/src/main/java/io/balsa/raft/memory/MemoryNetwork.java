@@ -72,7 +72,7 @@ public final class MemoryNetwork implements Transport.Network {
               () -> response.completeExceptionally(new IOException("no response in time")));
       var _ =
           CompletableFuture.completedFuture(request)
-              .thenComposeAsync(sent -> handler.get().handle(Optional.empty(), sent), lane)
+              .thenComposeAsync(sent -> handler.get().handle(Transport.Client.UNKNOWN, sent), lane)
               .handleAsync(
                   (body, failure) -> {
                     timer.cancel();

@@ -136,18 +136,26 @@ public interface Transport extends AutoCloseable {
     }
   }
 
+  /**
+   * What a transport has verified of a client's connection.
+   *
+   * @param certificate empty without TLS
+   * @param name the common name (CN) in the certificate
+   * @param isLocal whether the connection comes from this machine
+   */
+  record Client(Optional<X509Certificate> certificate, Optional<String> name, boolean isLocal) {
+    /** A client of which nothing is known. */
+    public static final Client UNKNOWN = new Client(Optional.empty(), Optional.empty(), false);
+  }
+
   /** Answers the requests of clients, which aren't members and can't send Raft's messages. */
   @FunctionalInterface
   interface ClientHandler {
     /** The maximum size of a request and of a response. */
     int BYTES_MAX = 16 << 20;
 
-    /**
-     * Returns the response, which must complete eventually. Called on the transport's threads; never blocks.
-     *
-     * @param client the verified certificate of the client, if it has one
-     */
-    CompletableFuture<Bytes> handle(Optional<X509Certificate> client, Bytes request);
+    /** Returns the response, which must complete eventually. Called on the transport's threads; never blocks. */
+    CompletableFuture<Bytes> handle(Client client, Bytes request);
   }
 
   /** The client's side of a transport, which connects to hosts on demand. Thread-safe; no method blocks. */

@@ -232,6 +232,7 @@ public final class RaftServer implements RaftService {
     private Optional<Function<String, Archive>> archives = Optional.empty();
     private ArchiverConfig archiverConfig = ArchiverConfig.DEFAULT;
     private Predicate<Optional<X509Certificate>> isAdministrator = certificate -> false;
+    private boolean allowsLocalAdministration;
     private BiConsumer<String, RaftNode<?>> onOpen = (name, node) -> {};
     private Optional<ServerSettings.Factory> otherMachines = Optional.empty();
     private @Nullable Function<Path, LogStore> logStores;
@@ -406,6 +407,15 @@ public final class RaftServer implements RaftService {
       return this;
     }
 
+    /**
+     * Lets the clients on this machine, or in this pod, change the cluster, besides those of {@link #allowAdministration}. Don't use
+     * it if a proxy on this machine forwards other clients.
+     */
+    public Builder allowLocalAdministration() {
+      allowsLocalAdministration = true;
+      return this;
+    }
+
     /** Adds a callback for each replica with data, just before it starts: for {@link RaftMeters}, listeners or {@link RaftNode#onFailure}. */
     public Builder onOpen(BiConsumer<String, RaftNode<?>> callback) {
       onOpen = onOpen.andThen(callback);
@@ -516,6 +526,8 @@ public final class RaftServer implements RaftService {
 
     private ServerSettings toSettings() {
       Disk files = disk;
+      boolean admitsLocal = allowsLocalAdministration;
+      Predicate<Optional<X509Certificate>> admits = isAdministrator;
       return new ServerSettings(
           self,
           directory,
@@ -542,7 +554,7 @@ public final class RaftServer implements RaftService {
               : logStores,
           archives,
           archiverConfig,
-          isAdministrator,
+          client -> (admitsLocal && client.isLocal()) || admits.test(client.certificate()),
           onOpen);
     }
   }

@@ -1,7 +1,9 @@
 package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.spi.Transport.Client;
 import io.balsa.raft.spi.Transport.ClientHandler;
+import io.balsa.raft.transport.netty.tls.CertificateNames;
 import io.balsa.raft.transport.netty.tls.PeerCertificate;
 import io.balsa.raft.transport.netty.wire.Frame;
 import io.balsa.raft.transport.netty.wire.FrameLayout;
@@ -13,6 +15,8 @@ import io.balsa.raft.transport.netty.wire.proto.WireResponse;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -30,7 +34,7 @@ final class InboundClient extends ChannelInboundHandlerAdapter {
 
   private final Channel channel;
   private final ClientAdmission clients;
-  private final Optional<X509Certificate> certificate;
+  private final Client client;
   private final AtomicLong account = new AtomicLong();
   private long lastId;
 
@@ -40,7 +44,24 @@ final class InboundClient extends ChannelInboundHandlerAdapter {
   InboundClient(Channel channel, ClientAdmission clients) {
     this.channel = channel;
     this.clients = clients;
-    this.certificate = PeerCertificate.of(channel);
+    Optional<X509Certificate> certificate = PeerCertificate.of(channel);
+    this.client =
+        new Client(
+            certificate,
+            certificate.flatMap(CertificateNames::commonName),
+            SocketTypes.isUnix(channel)
+                || isLocal(channel.remoteAddress(), channel.localAddress()));
+  }
+
+  /**
+   * Returns whether a TCP connection comes from this machine. A loopback source alone doesn't show that: a sidecar proxy forwards
+   * remote clients from such an address to the pod's own.
+   */
+  static boolean isLocal(SocketAddress source, SocketAddress target) {
+    return source instanceof InetSocketAddress from
+        && target instanceof InetSocketAddress to
+        && (from.getAddress().equals(to.getAddress())
+            || (from.getAddress().isLoopbackAddress() && to.getAddress().isLoopbackAddress()));
   }
 
   /** Returns whether the decoder should read a frame. Skips pings, which have no body. */
@@ -80,7 +101,7 @@ final class InboundClient extends ChannelInboundHandlerAdapter {
           clients
               .handler()
               .orElseThrow()
-              .handle(certificate, PayloadBytes.fromWire(request.getBody()))
+              .handle(client, PayloadBytes.fromWire(request.getBody()))
               .whenComplete((body, failure) -> respond(id, reserved, body, failure));
     } catch (RuntimeException e) {
       respond(id, reserved, Bytes.EMPTY, e);

@@ -10,7 +10,6 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.spi.Transport.ClientHandler;
 import io.balsa.raft.testkit.contract.RecordingInbound;
-import io.balsa.raft.transport.netty.tls.CertificateNames;
 import io.balsa.raft.transport.netty.tls.ReloadingTls;
 import io.balsa.raft.transport.netty.tls.TestAuthority;
 import io.balsa.raft.transport.netty.wire.FrameType;
@@ -172,13 +171,27 @@ final class ClientConnectionTest {
     builder.peerIdentity(PeerIdentity.commonName());
     start()
         .serveClients((client, request) ->
-            CompletableFuture.completedFuture(
-                Bytes.utf8(client.flatMap(CertificateNames::commonName).orElse("nobody"))));
+            CompletableFuture.completedFuture(Bytes.utf8(client.name().orElse("nobody"))));
     try (Transport.Dialer app =
         NettyNetwork.tls(ReloadingTls.load(ca.settings(ca.issue("app")).build())).dialer()) {
       assertThat(send(app, HI).join().toUtf8()).isEqualTo("app");
     }
     assertUnsent(dialer, HI, "requires TLS");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "127.0.0.1, 127.0.0.11, true",
+    "::1, ::1, true",
+    "192.0.2.1, 192.0.2.1, true",
+    "192.0.2.2, 192.0.2.1, false",
+    "127.0.0.6, 192.0.2.1, false"
+  })
+  void clientIsLocalOnlyIfBothEndsAreThisMachine(String source, String target, boolean isLocal) {
+    assertThat(
+            InboundClient.isLocal(
+                new InetSocketAddress(source, 1), new InetSocketAddress(target, 2)))
+        .isEqualTo(isLocal);
   }
 
   @Test

@@ -26,8 +26,8 @@ import io.balsa.raft.session.SessionGateway;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Transport.Client;
 import io.balsa.raft.spi.Transport.ClientHandler;
-import java.security.cert.X509Certificate;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -97,7 +97,7 @@ final class ClientService implements ClientHandler, LocalServer {
   }
 
   @Override
-  public CompletableFuture<Bytes> handle(Optional<X509Certificate> client, Bytes encoded) {
+  public CompletableFuture<Bytes> handle(Client client, Bytes encoded) {
     WireRequest wire = Protobuf.decode(WireRequest.parser(), encoded);
     long own = cluster();
     if (HostIdentity.areForeign(wire.getCluster(), own)) {

@@ -12,9 +12,9 @@ import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.server.rpc.GroupNames;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.spi.Transport.Client;
 import io.balsa.raft.spi.Transport.Network;
 import java.nio.file.Path;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -62,7 +62,7 @@ public record ServerSettings(
     Function<Path, LogStore> logStores,
     Optional<Function<String, Archive>> archives,
     ArchiverConfig archiverConfig,
-    Predicate<Optional<X509Certificate>> isAdministrator,
+    Predicate<Client> isAdministrator,
     BiConsumer<String, RaftNode<?>> onOpen) {
   /** Opens the state machines of the groups that aren't declared. */
   public record Factory(BiFunction<String, Path, StateMachine<Bytes>> machines, int version) {}

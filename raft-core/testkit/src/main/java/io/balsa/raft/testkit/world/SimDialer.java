@@ -1,12 +1,12 @@
 package io.balsa.raft.testkit.world;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.spi.Transport.Client;
 import io.balsa.raft.spi.Transport.ClientHandler;
 import io.balsa.raft.spi.Transport.Dialer;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** A client's dialer on the simulated network, where endpoints are the names of hosts. Each request has its own connection. */
@@ -25,7 +25,7 @@ public record SimDialer(SimNetwork network, SimProcess process) implements Diale
     connection.toServer(() -> {
       var _ =
           handler
-              .handle(Optional.empty(), request)
+              .handle(Client.UNKNOWN, request)
               .whenComplete((body, failure) -> {
                 boolean isLost =
                     !network.isCalm() && network.random.nextDouble() < network.quality().drop();
