@@ -67,6 +67,7 @@
       io/balsa/raft/archive/*.java,
       io/balsa/raft/server/*.java,
       io/balsa/raft/server/former/FormerData.java,
+      io/balsa/raft/server/problem/*.java,
       io/balsa/raft/objects/*.java,
       io/balsa/raft/testkit/*.java,
       io/balsa/raft/testkit/checker/*.java,

@@ -17,6 +17,7 @@ module io.balsa.raft.server {
 
   exports io.balsa.raft.server;
   exports io.balsa.raft.server.former;
+  exports io.balsa.raft.server.problem;
 
   // Picocli sets options and calls commands by reflection.
   opens io.balsa.raft.server to

@@ -152,6 +152,11 @@ public final class DirectoryLocation {
     return read().filter(content -> !content.endpoint().equals(endpoint)).isPresent();
   }
 
+  /** Returns the host to which a log belongs; empty if it is new. */
+  public static Optional<NodeId> ownerOf(LogStore log) {
+    return log.readIdentity().map(DirectoryStateCodec::decodeStored).map(DirectoryState::node);
+  }
+
   /** Returns the endpoint at which the directory has last run. */
   public Optional<String> endpoint() throws IOException {
     return read().map(Content::endpoint);

@@ -4,7 +4,9 @@ import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.server.admin.ClusterView;
 import io.balsa.raft.server.admin.ClusterView.Copy;
+import io.balsa.raft.server.admin.Diagnosis;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import java.time.Instant;
@@ -22,7 +24,7 @@ public final class ClusterStatus {
   private final int replicas;
   private final List<Host> hosts;
   private final List<Group> groups;
-  private final List<String> pending;
+  private final List<Problem> obstacles;
 
   /** Whether a group serves. Later releases may add constants. */
   public enum Health {
@@ -110,27 +112,32 @@ public final class ClusterStatus {
     private final Optional<String> pinnedLeader;
     private final Optional<Instant> deletedAt;
     private final Versions versions;
-    private final List<String> problems;
+    private final List<Problem> problems;
     private final Health health;
 
-    private Group(ClusterView view, Metadata metadata, GroupRecord group) {
+    private Group(ClusterView view, Diagnosis diagnosis, GroupRecord group) {
       name = group.getName();
       places = List.copyOf(group.getPlacesList());
       ready = view.readyHosts(group.getId());
-      leader = view.leader(group.getId()).map(Copy::host);
+      leader =
+          view.leader(group.getId()).map(Copy::host).or(() -> view.silentLeader(group.getId()));
       pinnedLeader = nonEmpty(group.getPinnedLeader());
       deletedAt =
           group.getState() == GroupRecord.State.DELETED
               ? Optional.of(Instant.ofEpochMilli(group.getDeletedMillis()))
               : Optional.empty();
       versions = view.membership(group.getId()).versions();
-      problems = view.problemsOf(metadata, group);
+      problems = diagnosis.of(group);
       health = healthOf(view, group);
     }
 
     private static Health healthOf(ClusterView view, GroupRecord group) {
       if (view.hasFailed(group)) {
         return Health.FAILED;
+      } else if (group.getState() == GroupRecord.State.LIVE
+          && view.leader(group.getId()).isEmpty()
+          && view.silentLeader(group.getId()).isPresent()) {
+        return Health.DEGRADED;
       } else if (group.getState() != GroupRecord.State.LIVE
           || view.leader(group.getId()).filter(leader -> !leader.hasDiverged()).isEmpty()) {
         return Health.UNAVAILABLE;
@@ -173,9 +180,14 @@ public final class ClusterStatus {
       return versions;
     }
 
-    /** Returns what is wrong or unfinished in this group, in sentences for operators. */
-    public List<String> problems() {
+    /** Returns what is wrong or unfinished in this group. */
+    public List<Problem> diagnosis() {
       return problems;
+    }
+
+    /** Returns the sentences of the {@link #diagnosis}. */
+    public List<String> problems() {
+      return sentences(problems);
     }
 
     public Health health() {
@@ -206,11 +218,16 @@ public final class ClusterStatus {
 
   ClusterStatus(ClusterView view) {
     Metadata metadata = view.metadata();
+    Diagnosis diagnosis = new Diagnosis(view);
     cluster = view.cluster();
     replicas = metadata.replicas();
     hosts = metadata.hosts().values().stream().map(host -> new Host(view, host)).toList();
-    groups = metadata.unpurged().stream().map(group -> new Group(view, metadata, group)).toList();
-    pending = List.copyOf(view.pending());
+    groups = metadata.unpurged().stream().map(group -> new Group(view, diagnosis, group)).toList();
+    obstacles = diagnosis.obstacles();
+  }
+
+  private static List<String> sentences(List<Problem> problems) {
+    return problems.stream().map(Problem::toString).toList();
   }
 
   private static Optional<String> nonEmpty(String text) {
@@ -236,9 +253,14 @@ public final class ClusterStatus {
     return groups;
   }
 
-  /** Returns what keeps the cluster from being ready, in sentences for operators. */
+  /** Returns what keeps the cluster from being ready. */
+  public List<Problem> obstacles() {
+    return obstacles;
+  }
+
+  /** Returns the sentences of the {@link #obstacles}. */
   public List<String> pending() {
-    return pending;
+    return sentences(obstacles);
   }
 
   /** Returns the group with this name, unless it is deleted. */
@@ -246,12 +268,17 @@ public final class ClusterStatus {
     return groups.stream().filter(group -> group.name.equals(name) && !group.isDeleted()).findAny();
   }
 
-  /** Returns what is {@link #pending}, the problems of failed groups, and reverted moves. Empty if all is well. */
-  public List<String> problems() {
+  /** Returns the {@link #obstacles}, the problems of failed groups, and reverted moves. Empty if all is well. */
+  public List<Problem> diagnosis() {
     return Stream.concat(
-            pending.stream(), groups.stream().flatMap(group -> group.problems.stream()))
+            obstacles.stream(), groups.stream().flatMap(group -> group.problems.stream()))
         .distinct()
         .toList();
+  }
+
+  /** Returns the sentences of the {@link #diagnosis}. */
+  public List<String> problems() {
+    return sentences(diagnosis());
   }
 
   /**
@@ -260,7 +287,7 @@ public final class ClusterStatus {
    * start, as after a faulty upgrade.
    */
   public boolean isReady() {
-    return pending.isEmpty();
+    return obstacles.isEmpty();
   }
 
   @Override

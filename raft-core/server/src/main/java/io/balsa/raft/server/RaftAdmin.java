@@ -5,14 +5,20 @@ import static io.balsa.raft.server.rpc.Obstacles.NO_OBSTACLE;
 
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.server.admin.AdminCalls;
+import io.balsa.raft.server.admin.AdminCall;
+import io.balsa.raft.server.admin.ClusterView;
 import io.balsa.raft.server.admin.Finalization;
 import io.balsa.raft.server.admin.GroupRepair;
 import io.balsa.raft.server.admin.Recovery;
 import io.balsa.raft.server.client.ClusterClient;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.NewGroups;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.OutcomeUnknownException;
+import io.balsa.raft.server.problem.Problem;
+import io.balsa.raft.server.problem.RefusedException;
 import io.balsa.raft.server.rpc.GroupNames;
+import io.balsa.raft.server.rpc.Obstacles;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
@@ -24,12 +30,10 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,20 +45,26 @@ import org.slf4j.LoggerFactory;
  * <p>A change returns once the metadata group has recorded it. The cluster then carries it out by itself, also after any crash.
  * {@link #awaitReady} waits for the result.
  *
- * <p>All methods block, and can be repeated. They throw an {@link IllegalStateException} if a host refuses the request, which
- * then has no effect, or after the client's timeout, when the outcome is unknown. The message tells which.
+ * <p>All methods block, and can be repeated. A call that fails throws a {@link RefusedException} if it had no effect,
+ * and otherwise an {@link OutcomeUnknownException}. Both carry the {@linkplain Problem problems} that have stopped it.
  */
 public final class RaftAdmin {
   private static final Logger log = LoggerFactory.getLogger(RaftAdmin.class);
 
   private final ClusterClient client;
   private final RaftRuntime runtime;
-  private final AdminCalls calls;
 
   RaftAdmin(ClusterClient client) {
     this.client = client;
     this.runtime = client.runtime();
-    this.calls = new AdminCalls(client);
+  }
+
+  private void execute(AdminRequest.Builder request) {
+    AdminCall.run(client, call -> call.execute(request));
+  }
+
+  private Metadata current() {
+    return AdminCall.get(client, AdminCall::current);
   }
 
   /**
@@ -63,43 +73,43 @@ public final class RaftAdmin {
    * effect if a host that answers, or this client, already belongs to a cluster.
    */
   public void bootstrap() {
-    calls.repeat(
-        client.timeout(),
-        () -> calls.observe(false).reports().isEmpty() ? bootstrapOnce() : NO_OBSTACLE);
+    AdminCall.run(client, call -> call.repeat(() -> bootstrapOnce(call)));
   }
 
-  private String bootstrapOnce() {
-    return client.hosts().cluster() == NO_CLUSTER
-        ? calls.sendToAny(client.hosts().known(), AdminRequest.newBuilder().setBootstrap(true))
-        : "no host of this client's cluster "
-            + HostIdentity.format(client.hosts().cluster())
-            + " answers. To replace that cluster, use a new client";
+  private List<Problem> bootstrapOnce(AdminCall call) {
+    ClusterView view = call.observe(false);
+    if (!view.reports().isEmpty()) {
+      return NO_OBSTACLE;
+    }
+    long cluster = client.hosts().cluster();
+    return cluster == NO_CLUSTER
+        ? call.sendToAny(view, client.hosts().known(), AdminRequest.newBuilder().setBootstrap(true))
+        : List.of(Problem.of(Cause.CLUSTER_GONE).withDetail(HostIdentity.format(cluster)));
   }
 
   /** Returns the state of the cluster, even without a leader. Costs a linearizable read on each replica. */
   public ClusterStatus status() {
-    return new ClusterStatus(calls.observe(true));
+    return new ClusterStatus(AdminCall.get(client, call -> call.observe(true)));
   }
 
   /** Waits until the cluster {@linkplain ClusterStatus#isReady is ready}, for example between two restarts. Logs its progress. */
   public void awaitReady(Duration timeout) {
-    calls.repeat(timeout, () -> String.join("; ", status().pending()));
+    AdminCall.run(client, call -> call.repeat(timeout, () -> status().obstacles()));
   }
 
   /** Adds a host with an empty directory, which then receives its share of the replicas. For a known host, sets its endpoint; one that keeps its directory needs only {@link RaftServer.Builder#movedFrom}. */
   public void addHost(String name, String endpoint) {
-    calls.execute(
+    execute(
         AdminRequest.newBuilder()
             .setAddHost(HostRecord.newBuilder().setName(name).setEndpoint(endpoint)));
   }
 
   /** Moves the replicas of a host, which may be down, to the others, and then removes it. Stop it once the cluster is ready. */
   public void removeHost(String name) {
-    if (!calls.current().hosts().containsKey(name)) {
-      throw new IllegalStateException(
-          name + " isn't a host of the cluster, or was already removed. Nothing was changed");
+    if (!current().hosts().containsKey(name)) {
+      throw new RefusedException(Problem.of(Cause.NO_SUCH_HOST).withHost(name));
     }
-    calls.execute(AdminRequest.newBuilder().setRemoveHost(name));
+    execute(AdminRequest.newBuilder().setRemoveHost(name));
   }
 
   /**
@@ -107,7 +117,7 @@ public final class RaftAdmin {
    * gets the data from the other replicas.
    */
   public void replaceHost(String former, String name, String endpoint) {
-    calls.execute(
+    execute(
         AdminRequest.newBuilder()
             .setReplaceHost(
                 AdminRequest.Replace.newBuilder()
@@ -129,7 +139,7 @@ public final class RaftAdmin {
   }
 
   private void setDrained(String host, boolean isDrained) {
-    calls.execute(
+    execute(
         AdminRequest.newBuilder()
             .setSetDrained(HostRecord.newBuilder().setName(host).setDrained(isDrained)));
   }
@@ -149,7 +159,7 @@ public final class RaftAdmin {
   }
 
   private void pinLeader(String group, String host) {
-    calls.execute(
+    execute(
         AdminRequest.newBuilder()
             .setPinLeader(GroupRecord.newBuilder().setName(group).setPinnedLeader(host)));
   }
@@ -160,32 +170,38 @@ public final class RaftAdmin {
    * exception, but the others take theirs.
    */
   public void snapshot(String group) {
-    calls.execute(AdminRequest.newBuilder().setSnapshotGroup(group));
-    calls.repeat(client.timeout(), () -> missingSnapshots(calls.current().requireLive(group)));
+    AdminCall.run(
+        client,
+        call -> {
+          call.execute(AdminRequest.newBuilder().setSnapshotGroup(group));
+          call.repeat(() -> missingSnapshots(call.current().requireLive(group)));
+        });
   }
 
-  private static String missingSnapshots(GroupRecord group) {
+  private static List<Problem> missingSnapshots(GroupRecord group) {
     GroupRecord.SnapshotRequest request = group.getSnapshot();
     if (!group.hasSnapshot() || !request.getFailure().isEmpty()) {
-      throw new IllegalStateException(
-          "not all replicas of %s have taken a snapshot: %s. Repeat the call"
-              .formatted(
-                  group.getName(),
-                  group.hasSnapshot() ? request.getFailure() : "the group was replaced"));
+      throw new OutcomeUnknownException(
+          Problem.of(Cause.SNAPSHOT_FAILED)
+              .withGroup(group.getName())
+              .withDetail(group.hasSnapshot() ? request.getFailure() : "the group was replaced"));
     }
     return request.getHostsCount() == 0
         ? NO_OBSTACLE
-        : request.getHostsList() + " haven't finished their snapshots";
+        : List.of(
+            Obstacles.inProgress(request.getHostsList() + " haven't finished their snapshots")
+                .withHosts(request.getHostsList())
+                .withGroup(group.getName()));
   }
 
   /** Sets the number of voters in each group, from 1 to 9. While there are fewer hosts, each host has a replica. */
   public void setReplicas(int count) {
-    calls.execute(AdminRequest.newBuilder().setSetReplicas(Metadata.checkReplicas(count)));
+    execute(AdminRequest.newBuilder().setSetReplicas(Metadata.checkReplicas(count)));
   }
 
   /** Gives one group its own number of voters, from 1 to 9. With 0, it has that of the cluster again. */
   public void setReplicas(String group, int count) {
-    calls.execute(
+    execute(
         AdminRequest.newBuilder()
             .setSetGroupReplicas(
                 GroupRecord.newBuilder()
@@ -198,20 +214,23 @@ public final class RaftAdmin {
    * the metadata contains it.
    */
   GroupRecord reserve(String name, String importer, LongPredicate importerKnows) {
-    calls.execute(AdminRequest.newBuilder().setCreateGroup(create(name).setImporter(importer)));
-    Metadata metadata = calls.current();
-    calls.repeat(
-        client.timeout(),
-        () ->
-            importerKnows.test(metadata.version())
-                ? NO_OBSTACLE
-                : importer + " hasn't caught up with the metadata");
-    return metadata.requireLive(name);
+    return AdminCall.get(
+        client,
+        call -> {
+          call.execute(
+              AdminRequest.newBuilder().setCreateGroup(create(name).setImporter(importer)));
+          Metadata metadata = call.current();
+          call.repeat(() ->
+              importerKnows.test(metadata.version())
+                  ? NO_OBSTACLE
+                  : List.of(Problem.of(Cause.HOST_BEHIND).withHost(importer)));
+          return metadata.requireLive(name);
+        });
   }
 
   /** Creates an empty group, unless it exists. The servers need a state machine for it; see {@link RaftServer.Builder#groups}. */
   public void createGroup(String name) {
-    calls.execute(AdminRequest.newBuilder().setCreateGroup(create(name)));
+    execute(AdminRequest.newBuilder().setCreateGroup(create(name)));
   }
 
   /**
@@ -239,7 +258,7 @@ public final class RaftAdmin {
         moment.isAfter(Instant.ofEpochMilli(Long.MAX_VALUE))
             ? Long.MAX_VALUE
             : moment.toEpochMilli();
-    calls.execute(
+    execute(
         AdminRequest.newBuilder()
             .setCreateGroup(create(name).setRestoreMillis(millis).setRestoreTimeline(timeline)));
   }
@@ -257,13 +276,17 @@ public final class RaftAdmin {
    * imported afterwards begin with the new version.
    *
    * <p>First, each replica {@linkplain io.balsa.raft.spi.StateMachine#rehearseFinalization rehearses} the finalization.
-   * If one fails, the call throws an {@link IllegalStateException}, and the hosts can still go back.
+   * If one fails, the call throws a {@link RefusedException}, and the hosts can still go back.
    *
    * <p>Skips a {@linkplain ClusterStatus.Health#FAILED failed} group of a ready cluster. Repeat the call when this group serves again.
    */
   public void finalizeUpgrade() {
-    Finalization finalization = new Finalization(client, calls);
-    calls.repeat(client.timeout(), () -> finalization.advance(calls.observe(true)));
+    AdminCall.run(
+        client,
+        call -> {
+          Finalization finalization = new Finalization(client, call);
+          call.repeat(() -> finalization.advance(call.observe(true)));
+        });
   }
 
   /**
@@ -279,14 +302,14 @@ public final class RaftAdmin {
    * acknowledged commands may have other effects afterwards.</b>
    */
   public void repairGroup(String name, String keptHost) {
-    calls.repeat(client.timeout(), new GroupRepair(calls, name, keptHost)::advance);
+    AdminCall.run(client, call -> call.repeat(new GroupRepair(call, name, keptHost)::advance));
   }
 
   /** Stops a group. Its data is kept for the {@linkplain RaftServer.Builder#retention retention}, and then deleted. */
   public void deleteGroup(String name) {
     for (GroupRecord group : known(name)) {
       if (group.getState() == State.LIVE) {
-        calls.execute(AdminRequest.newBuilder().setDeleteGroup(group.getId()));
+        execute(AdminRequest.newBuilder().setDeleteGroup(group.getId()));
       }
     }
   }
@@ -295,7 +318,7 @@ public final class RaftAdmin {
   public void undeleteGroup(String name) {
     GroupRecord last =
         Collections.max(known(name), Comparator.comparing(GroupRecord::getDeletedMillis));
-    calls.execute(AdminRequest.newBuilder().setUndeleteGroup(last.getId()));
+    execute(AdminRequest.newBuilder().setUndeleteGroup(last.getId()));
   }
 
   /** Like {@link #undeleteGroup(String)}, for the first group with this name that was deleted at or after this moment. */
@@ -304,10 +327,8 @@ public final class RaftAdmin {
         known(name).stream()
             .filter(group -> !Instant.ofEpochMilli(group.getDeletedMillis()).isBefore(moment))
             .min(Comparator.comparing(GroupRecord::getDeletedMillis))
-            .orElseThrow(() ->
-                new IllegalStateException(
-                    name + " wasn't deleted since then. Nothing was changed"));
-    calls.execute(AdminRequest.newBuilder().setUndeleteGroup(first.getId()));
+            .orElseThrow(() -> Obstacles.invalid(name + " wasn't deleted since then"));
+    execute(AdminRequest.newBuilder().setUndeleteGroup(first.getId()));
   }
 
   /**
@@ -316,14 +337,13 @@ public final class RaftAdmin {
    * serve the deleted group beside the new one, and its commands would be lost.
    */
   public void releaseName(String name) {
-    calls.execute(AdminRequest.newBuilder().setReleaseName(name));
+    execute(AdminRequest.newBuilder().setReleaseName(name));
   }
 
   private List<GroupRecord> known(String name) {
-    List<GroupRecord> groups = calls.current().named(name).toList();
+    List<GroupRecord> groups = current().named(name).toList();
     if (groups.isEmpty()) {
-      throw new IllegalStateException(
-          "there is no group " + name + ", or its data is gone. Nothing was changed");
+      throw new RefusedException(Problem.of(Cause.NO_SUCH_GROUP).withGroup(name));
     }
     return groups;
   }
@@ -343,23 +363,28 @@ public final class RaftAdmin {
    */
   public SortedSet<String> recover(Collection<String> lost) {
     SortedSet<String> recovered = new TreeSet<>();
-    calls.repeat(
-        client.timeout(),
-        () -> recoverOnce(new Recovery(calls.observe(true), Set.copyOf(lost)), recovered));
-    calls.execute(
-        AdminRequest.newBuilder()
-            .setDeclareLost(AdminRequest.Names.newBuilder().addAllNames(lost)));
+    AdminCall.run(
+        client,
+        call -> {
+          call.repeat(() ->
+              recoverOnce(call, new Recovery(call.observe(true), Set.copyOf(lost)), recovered));
+          call.execute(
+              AdminRequest.newBuilder()
+                  .setDeclareLost(AdminRequest.Names.newBuilder().addAllNames(lost)));
+        });
     return recovered;
   }
 
   /** Takes one step of the recovery. The metadata group is recovered first, because it lists the other groups. */
-  private String recoverOnce(Recovery recovery, Set<String> recovered) {
-    String obstacle =
+  private List<Problem> recoverOnce(AdminCall call, Recovery recovery, Set<String> recovered) {
+    List<Problem> obstacles =
         recovery
             .unexcusedSilence()
-            .orElseGet(() -> recoverGroup(recovery, Metadata.GROUP, Metadata.NAME, recovered));
-    if (!obstacle.isEmpty()) {
-      return obstacle;
+            .map(List::of)
+            .orElseGet(
+                () -> recoverGroup(call, recovery, Metadata.GROUP, Metadata.NAME, recovered));
+    if (!obstacles.isEmpty()) {
+      return obstacles;
     }
     Metadata metadata = recovery.view().metadata();
     long epoch =
@@ -367,33 +392,32 @@ public final class RaftAdmin {
             .mapToLong(copy -> copy.report().getEpoch())
             .max()
             .orElse(0);
-    Stream<String> unreported =
+    Stream<Problem> unreported =
         metadata.hosts().values().stream()
             .filter(host -> !recovery.lost().contains(host.getName()) && host.getEpoch() < epoch)
-            .map(host -> host.getName() + " hasn't reported its groups yet (see the status)");
-    Stream<String> groups =
+            .map(host -> Problem.of(Cause.GROUPS_UNREPORTED).withHost(host.getName()));
+    Stream<Problem> groups =
         metadata.live().stream()
             .filter(group -> group.getId() != Metadata.GROUP)
-            .map(group -> recoverGroup(recovery, group.getId(), group.getName(), recovered));
-    return Stream.concat(unreported, groups)
-        .filter(reason -> !reason.isEmpty())
-        .collect(Collectors.joining("; "));
+            .flatMap(group ->
+                recoverGroup(call, recovery, group.getId(), group.getName(), recovered).stream());
+    return Stream.concat(unreported, groups).distinct().toList();
   }
 
-  private String recoverGroup(Recovery recovery, long id, String name, Set<String> recovered) {
+  private List<Problem> recoverGroup(
+      AdminCall call, Recovery recovery, long id, String name, Set<String> recovered) {
     return switch (recovery.next(id, name)) {
       case Recovery.Done _ -> NO_OBSTACLE;
-      case Recovery.Wait wait -> wait.reason();
+      case Recovery.Wait wait -> List.of(wait.reason());
       case Recovery.Send send -> {
-        String obstacle =
-            calls.send(
-                Objects.requireNonNull(recovery.view().endpoints().get(send.host())),
-                send.request());
-        if (obstacle.isEmpty() && send.request().hasRecover()) {
+        List<Problem> obstacles = call.send(recovery.view(), send.host(), send.request());
+        if (obstacles.isEmpty() && send.request().hasRecover()) {
           log.warn("{} is now the only voter of {}", send.host(), name);
           recovered.add(name);
         }
-        yield obstacle.isEmpty() ? name + " has no leader yet" : obstacle;
+        yield obstacles.isEmpty()
+            ? List.of(Obstacles.inProgress(name + " has no leader yet").withGroup(name))
+            : obstacles;
       }
     };
   }

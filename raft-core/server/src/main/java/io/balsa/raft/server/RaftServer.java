@@ -21,6 +21,8 @@ import io.balsa.raft.server.host.Imports;
 import io.balsa.raft.server.host.Startup;
 import io.balsa.raft.server.locks.LockMachine;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.rpc.GroupNames;
 import io.balsa.raft.server.settings.Seeds;
 import io.balsa.raft.server.settings.ServerSettings;
@@ -130,8 +132,13 @@ public final class RaftServer implements RaftService {
    * rolling upgrade. A later stop doesn't, nor does a group that has failed on several hosts; see {@link #unhealthyGroups}.
    */
   public Optional<String> whyNotReady() {
+    return readinessProblem().map(Problem::toString);
+  }
+
+  /** Like {@link #whyNotReady}, for programs that decide by the cause. */
+  public Optional<Problem> readinessProblem() {
     if (host.stopped().isDone()) {
-      return Optional.of("the server has stopped");
+      return Optional.of(Problem.of(Cause.SERVER_STOPPED).withHost(name()));
     }
 
     boolean isArriving = host.isConfined() && settings.wantedHosts().containsKey(settings.self());
@@ -500,7 +507,8 @@ public final class RaftServer implements RaftService {
     /**
      * Starts the server, and blocks until it has opened its replicas. Closes everything on failure. Waits for other hosts only to
      * repair a damaged log, at most for the {@link #timeout}.
-     * A replica that can't be opened is logged, and shown by {@link RaftAdmin#status}.
+     * A replica that can't be opened is logged, and shown by {@link RaftAdmin#status}. If a failure of the start
+     * has a remedy, {@link Problem#findIn} returns its cause.
      *
      * @throws InvalidConfigException if the directory belongs to another host or kind of host, has run at another
      *     endpoint (see {@link #movedFrom}), or the server can't listen on its endpoint

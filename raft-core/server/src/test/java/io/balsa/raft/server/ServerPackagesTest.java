@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 final class ServerPackagesTest {
   private static final String ROOT = "io.balsa.raft.server";
 
-  /** What each package may use besides {@code wire}: only packages above it. The API in the root uses all, and none uses it. */
+  /** What each package may use besides {@code wire} and {@code problem}: only packages above it. The API in the root uses all, and none uses it. */
   private static final Map<String, List<String>> ALLOWED =
       Map.ofEntries(
           Map.entry("rpc", List.of()),
@@ -60,7 +60,7 @@ final class ServerPackagesTest {
     String to = packageOf(dependency.getTargetClass());
     return dependency.getTargetClass().getPackageName().startsWith(ROOT)
         && !from.equals(ROOT)
-        && !List.of(from, "wire").contains(to)
+        && !List.of(from, "wire", "problem").contains(to)
         && !ALLOWED.getOrDefault(from, List.of()).contains(to);
   }
 

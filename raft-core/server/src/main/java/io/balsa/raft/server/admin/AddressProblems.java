@@ -2,6 +2,8 @@ package io.balsa.raft.server.admin;
 
 import io.balsa.raft.server.admin.ClusterView.Copy;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,25 +14,25 @@ import java.util.TreeSet;
 
 /** Compares the endpoints at which the hosts run with their seeds and with the metadata. */
 record AddressProblems(ClusterView view) {
-  /** Describes each host whose actual endpoint differs from the seeds or the metadata, in sentences for operators. */
-  List<String> list() {
+  /** Describes each host whose actual endpoint differs from the seeds or the metadata. */
+  List<Problem> list() {
     Metadata metadata = view.metadata();
     SortedSet<String> hosts = new TreeSet<>(metadata.hosts().keySet());
     List<String> current = view.ready(Metadata.GROUP).stream().map(Copy::host).toList();
     if (current.isEmpty()) {
       view.membership(Metadata.GROUP).members().forEach(member -> hosts.add(member.value()));
     }
-    List<String> problems = new ArrayList<>();
+    List<Problem> problems = new ArrayList<>();
     for (HostReport report : view.reports().values()) {
       if (hosts.contains(report.getName())) {
         problemOf(report, current.contains(report.getName()), hosts)
-            .ifPresent(problem -> problems.add(report.getName() + problem));
+            .ifPresent(problem -> problems.add(problem.withHost(report.getName())));
       }
     }
     return problems;
   }
 
-  private Optional<String> problemOf(HostReport report, boolean isCurrent, Set<String> hosts) {
+  private Optional<Problem> problemOf(HostReport report, boolean isCurrent, Set<String> hosts) {
     List<String> lacking =
         hosts.stream()
             .filter(other -> lacksSeed(report, other))
@@ -39,11 +41,11 @@ record AddressProblems(ClusterView view) {
     if (!lacking.isEmpty() && (report.getConfined() || !isCurrent)) {
       // Names the endpoint, because the directory may run elsewhere than the operator believes.
       return Optional.of(
-          endpointOf(report.getName()).map(own -> " at " + own).orElse("")
-              + " doesn't know where all hosts run. Its seeds must name "
-              + lacking);
+          Problem.of(Cause.SEEDS_INCOMPLETE)
+              .withEndpoints(endpointOf(report.getName()).stream().toList())
+              .withDetail(lacking.toString()));
     } else if (report.getConfined() && report.getMetadata().getVersion() > 0) {
-      return Optional.of(" has moved, and waits until the metadata has the endpoints of its seeds");
+      return Optional.of(Problem.of(Cause.MOVE_UNRECORDED));
     }
     // Compares the host's endpoint with the other hosts' copies of the metadata, because a host
     // that the cluster can't reach may have no copy.
@@ -57,8 +59,7 @@ record AddressProblems(ClusterView view) {
                 .findFirst()
                 .filter(recorded -> !own.equals(recorded))
                 .map(recorded ->
-                    " runs at %s, but the cluster looks for it at %s. Correct its seeds, or call addHost"
-                        .formatted(own, recorded)));
+                    Problem.of(Cause.ENDPOINT_DIFFERS).withEndpoint(own).withDetail(recorded)));
   }
 
   private boolean lacksSeed(HostReport report, String other) {

@@ -1,37 +1,28 @@
 package io.balsa.raft.server.admin;
 
-import static io.balsa.raft.server.metadata.SettingNames.REFILL_SETTING;
-
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.server.metadata.Balancer;
 import io.balsa.raft.server.metadata.GroupTags;
 import io.balsa.raft.server.metadata.Metadata;
-import io.balsa.raft.server.metadata.Placement;
 import io.balsa.raft.server.metadata.Stops;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.rpc.Protobuf;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -41,24 +32,19 @@ import java.util.stream.Stream;
  * @param replicas the replicas in these reports, by group and host
  * @param endpoints the endpoint at which each of them has answered
  * @param duplicates the reports that are ignored because a more credible one has the same name, by endpoint
- * @param problems why other endpoints haven't contributed
- * @param foreign the endpoints in {@code problems} at which another cluster has answered last
+ * @param silences why other endpoints haven't contributed
  */
 public record ClusterView(
     SortedMap<String, HostReport> reports,
     Map<Long, SortedMap<String, Copy>> replicas,
     Map<String, String> endpoints,
     SortedMap<String, HostReport> duplicates,
-    SortedMap<String, String> problems,
-    SortedSet<String> foreign) {
+    SortedMap<String, Problem> silences) {
   /**
    * The largest difference between two terms that elections can explain. Terms that are further apart come from different
    * recoveries (decision 75).
    */
   private static final long ELECTIONS_MAX = 100_000_000;
-
-  private static final String ADVICE_WITHOUT_LEADER =
-      ". If this lasts while all hosts with data run, call recover";
 
   /** Orders the replicas of one group from the oldest data to the newest. */
   static final Comparator<ReplicaReport> BY_LOG =
@@ -140,13 +126,7 @@ public record ClusterView(
 
   /** Creates a view without reports. */
   ClusterView() {
-    this(
-        new TreeMap<>(),
-        new HashMap<>(),
-        new HashMap<>(),
-        new TreeMap<>(),
-        new TreeMap<>(),
-        new TreeSet<>());
+    this(new TreeMap<>(), new HashMap<>(), new HashMap<>(), new TreeMap<>(), new TreeMap<>());
   }
 
   /**
@@ -169,6 +149,37 @@ public record ClusterView(
           .computeIfAbsent(replica.getGroup(), group -> new TreeMap<>())
           .put(host.getName(), new Copy(host, replica));
     }
+  }
+
+  void addSilence(String endpoint, Problem why) {
+    silences.put(endpoint, why.withEndpoint(endpoint));
+  }
+
+  /** Returns why a host has no report. */
+  public Problem silenceOf(HostRecord host) {
+    String endpoint = host.getEndpoint();
+    if (endpoint.isEmpty()) {
+      return Problem.of(Cause.HOST_WITHOUT_ENDPOINT);
+    }
+    Problem silence =
+        silences.getOrDefault(
+            endpoint, Problem.of(Cause.OTHER_HOST_ANSWERS).withEndpoint(endpoint));
+    // The hosts of another cluster must all be stopped together, because an emptied host can rejoin
+    // that cluster through any of its seeds, also one that was removed from this cluster.
+    Stream<String> foreign =
+        silences.entrySet().stream()
+            .filter(other -> other.getValue().cause() == Cause.OTHER_CLUSTER)
+            .map(Map.Entry::getKey);
+    return silence.cause() == Cause.OTHER_CLUSTER
+        ? silence.withEndpoints(Stream.concat(Stream.of(endpoint), foreign).distinct().toList())
+        : silence;
+  }
+
+  /** Returns a problem that lists the endpoints without a report, with the reasons. */
+  Problem explain(Cause cause) {
+    return Problem.of(cause)
+        .withEndpoints(silences.keySet())
+        .withDetail(silences.values().toString());
   }
 
   /** Returns the host's report about its replica of the group; an empty report if it has none. */
@@ -239,76 +250,13 @@ public record ClusterView(
         .findAny();
   }
 
-  /** Returns what keeps the cluster from being ready, in sentences for operators. */
-  public List<String> pending() {
-    Metadata metadata = metadata();
-    List<String> pending = new ArrayList<>();
-    if (metadata.isBlank()) {
-      addStart(pending);
-    }
-    Collection<List<String>> sides =
-        ready(Metadata.GROUP).stream()
-            .collect(
-                Collectors.groupingBy(
-                    Copy::timeline,
-                    LinkedHashMap::new,
-                    Collectors.mapping(Copy::host, Collectors.toList())))
-            .values();
-    if (sides.size() > 1) {
-      pending.add(
-          sides.stream().map(List::toString).collect(Collectors.joining(" and "))
-              + " follow different recoveries. Keep one side, and start the other hosts with empty directories");
-    }
-    metadata.hosts().values().forEach(host -> addPending(metadata, host, pending));
-    pending.addAll(new AddressProblems(this).list());
-    if (ready(Metadata.GROUP).isEmpty()) {
-      pending.addAll(DuplicateHosts.emptyOnes(this));
-    }
-    metadata.unpurged().stream()
-        .filter(group -> !isLeftOut(group))
-        .forEach(group -> addPending(metadata, group, pending));
-    for (GroupRecord group : metadata.groups().values()) {
-      if (group.getState() != State.LIVE && group.getHoldersCount() > 0) {
-        pending.add(
-            group.getHoldersList() + " haven't stopped the deleted group " + group.getName());
-      }
-    }
-    // The cluster isn't ready while replicas or leaders still need to move, because the leader of
-    // the metadata group is about to move them.
-    Placement placement = new Placement(metadata, host -> true);
-    if (pending.isEmpty()
-        && (metadata.live().stream()
-                .anyMatch(group -> !placement.repaired(group).equals(group.getPlacesList()))
-            || !new Balancer(metadata, placement).nextSteps().isEmpty())) {
-      pending.add("the groups aren't spread evenly yet");
-    }
-    if (metadata.version() > 0) {
-      addConfiguredChanges(metadata, pending);
-    }
-    return pending;
-  }
-
-  /** Explains why no host knows any metadata. For a cluster that is clearly new, omits the advice on lost data. */
-  private void addStart(List<String> pending) {
-    List<Copy> copies = copies(Metadata.GROUP);
-    if (reports.isEmpty()) {
-      pending.add(
-          "no host of a cluster answers. If this is a new installation, call bootstrap: "
-              + problems);
-    } else if (copies.stream()
-        .allMatch(copy -> copy.isUnusedFirstVoter() || !copy.report().getLeader().isEmpty())) {
-      pending.add("the cluster is starting, which needs a majority of its first hosts");
-    } else {
-      pending.add("the cluster is starting, or has lost its metadata" + ADVICE_WITHOUT_LEADER);
-      for (Copy copy : copies) {
-        if (copy.report().getLastIndex() == 0) {
-          pending.add(
-              copy.host()
-                  + " has no metadata. Unless the cluster is new, its seeds must name a running host with data");
-        }
-      }
-    }
-    copies.forEach(copy -> addProblem(Metadata.NAME, copy, pending));
+  /** Returns the host that has just confirmed a linearizable read of the group, if it has given no report itself. */
+  public Optional<String> silentLeader(long group) {
+    return ready(group).stream()
+        .filter(copy -> !copy.report().getWitness())
+        .map(copy -> copy.report().getLeader())
+        .filter(host -> !host.isEmpty() && !reports.containsKey(host))
+        .findAny();
   }
 
   /** Returns whether so many replicas have stopped that the group can't serve. */
@@ -326,307 +274,12 @@ public record ClusterView(
     return hasFailed(group) && new Stops(group).hasFailedInService();
   }
 
-  /**
-   * Returns the problems of one group as sentences for operators, also if the cluster's readiness {@linkplain #isLeftOut ignores}
-   * it.
-   */
-  public List<String> problemsOf(Metadata metadata, GroupRecord group) {
-    List<String> sentences = new ArrayList<>();
-    addPending(metadata, group, sentences);
-    for (String host : group.getFailedTargetsList()) {
-      if (group.getState() == State.LIVE
-          && metadata.hosts().containsKey(host)
-          && !group.getHoldersList().contains(host)) {
-        sentences.add(
-            "the move of %s to %s was reverted, because the replica stopped there. See this host's log. It gets no further share until its restart, or for ten minutes"
-                .formatted(group.getName(), host));
-      }
-    }
-    return List.copyOf(sentences);
-  }
-
-  /**
-   * Adds the changes of groups and hosts that all hosts' configurations ask for, but that haven't happened yet. A rolling update
-   * can therefore wait for readiness between its restarts.
-   */
-  private void addConfiguredChanges(Metadata metadata, List<String> pending) {
-    List<HostReport> staying =
-        reports.values().stream()
-            .filter(host -> !metadata.host(host.getName()).getLeaving())
-            .toList();
-    Set<String> recorded =
-        metadata.groups().values().stream().map(GroupRecord::getName).collect(Collectors.toSet());
-    common(
-            staying.stream()
-                .filter(host -> !metadata.host(host.getName()).getWitness())
-                .map(HostReport::getConfiguredGroupsList))
-        .stream()
-        .filter(name -> !recorded.contains(name))
-        .forEach(name ->
-            pending.add("the group " + name + " doesn't exist yet; if it is archived, restore it"));
-    common(staying.stream().map(HostReport::getWantedHostsList)).stream()
-        .filter(name -> metadata.host(name).getLeaving())
-        .forEach(name -> pending.add(name + " isn't a host yet"));
-    for (HostReport host : staying) {
-      host.getMachinesMap()
-          .forEach((name, machine) -> {
-            if (!machine.getFailure().isEmpty() && !recorded.contains(name)) {
-              pending.add(host.getName() + ": " + machine.getFailure());
-            }
-          });
-      if (staying.stream()
-          .map(HostReport::getWantedHostsList)
-          .noneMatch(wanted -> wanted.isEmpty() || wanted.contains(host.getName()))) {
-        pending.add(host.getName() + " isn't leaving yet");
-      }
-    }
-  }
-
-  private void addPending(Metadata metadata, HostRecord host, List<String> pending) {
-    HostReport report = reports.get(host.getName());
-    if (host.getLeaving()) {
-      pending.add(host.getName() + " is leaving" + whyItStays(metadata, host.getName()));
-    }
-    if (report == null && host.getEndpoint().isEmpty()) {
-      pending.add(host.getName() + " has no endpoint since a move. If it is gone, remove it");
-    } else if (report == null) {
-      pending.add(
-          host.getName()
-              + " at "
-              + host.getEndpoint()
-              + ": "
-              + problems.getOrDefault(host.getEndpoint(), "another host answers there")
-              + (foreign.contains(host.getEndpoint()) ? adviceOnForeignHosts() : ""));
-    } else if (waitsForItsVolume(report)) {
-      pending.add(
-          host.getName()
-              + " has voted with another directory. Mount its volume. If the data is lost, restart it with "
-              + REFILL_SETTING);
-    } else if (leftBehind().stream().anyMatch(copy -> copy.source().equals(report))) {
-      pending.add(host.getName() + " has missed a recovery; call recover again");
-    } else if (current().isEmpty()) {
-      addUnknownVoters(report, pending);
-    } else if (report.getDirectory() != host.getDirectory()
-        || !current().contains(endpoints.get(host.getName()))) {
-      pending.add(
-          host.getName()
-              + " hasn't caught up with the metadata. With an empty directory, its seeds must name a running host");
-    } else if (host.getReplaced()) {
-      pending.add(host.getName() + " has a new directory, which not all groups have admitted yet");
-    }
-  }
-
-  private boolean waitsForItsVolume(HostReport host) {
-    return !host.getRefillsEmptyDirectory()
-        && host.getReplicasList().stream()
-            .filter(ReplicaReport::getBlank)
-            .map(replica ->
-                membership(replica.getGroup()).directories().get(NodeId.of(host.getName())))
-            .anyMatch(recorded -> recorded != null && recorded != host.getDirectory());
-  }
-
-  private static String whyItStays(Metadata metadata, String host) {
-    for (GroupRecord group : metadata.groupsThatNeed(host)) {
-      if (group.getState() != State.LIVE) {
-        return ", but may still serve the deleted group "
-            + group.getName()
-            + ". If it stays down for good, name it as lost in recover";
-      } else if (group.getPlacesList().contains(host)) {
-        return ", but no host can take its replicas. Add one, or lower the number of replicas";
-      } else if (new Stops(group).hasFailed()) {
-        return ", but keeps data of the failed group "
-            + group.getName()
-            + ". Mend or delete this group";
-      }
-    }
-    return "";
-  }
-
   /** Returns the membership of the group's newest replica. */
   public Membership membership(long group) {
-    return newestMembership(copies(group));
-  }
-
-  private static Membership newestMembership(List<Copy> copies) {
-    return copies.stream()
+    return copies(group).stream()
         .filter(Copy::hasData)
         .max(Comparator.comparing(Copy::last))
         .map(Copy::membership)
         .orElse(Membership.NONE);
-  }
-
-  /**
-   * Reports the voters of the metadata group whose addition this host has missed. The host can't tell them from clients, and
-   * refuses them until its seeds or a running peer name them.
-   */
-  private void addUnknownVoters(HostReport host, List<String> pending) {
-    List<Copy> copies = copies(Metadata.GROUP);
-    for (Copy own : copies) {
-      if (own.source().equals(host) && own.hasData()) {
-        Set<NodeId> unknown = new TreeSet<>(newestMembership(copies).voters());
-        unknown.removeAll(own.membership().members());
-        if (!unknown.isEmpty()) {
-          pending.add(
-              "%s has missed the addition of %s. Its seeds must name them"
-                  .formatted(own.host(), unknown));
-        }
-      }
-    }
-  }
-
-  /**
-   * Returns the advice for a group without a leader. It names the voters that now run with another data directory than the newest
-   * membership records.
-   */
-  private String adviceOnLostVoters(List<Copy> copies) {
-    List<NodeId> lost = new ArrayList<>();
-    newestMembership(copies)
-        .directories()
-        .forEach((voter, directory) -> {
-          HostReport report = reports.get(voter.value());
-          if (report != null && report.getDirectory() != directory) {
-            lost.add(voter);
-          }
-        });
-    for (NodeId voter : lost) {
-      if (copies.stream()
-          .anyMatch(copy ->
-              copy.report().getLeader().equals(voter.value())
-                  && !copy.host().equals(voter.value()))) {
-        return " that answers. The directory of "
-            + voter
-            + " leads it at another address; move it back";
-      }
-    }
-    return lost.isEmpty()
-        ? ADVICE_WITHOUT_LEADER
-        : ". " + lost + " have lost their data. If no majority with data can return, call recover";
-  }
-
-  /**
-   * Returns the advice for hosts that belong to another cluster. They must all be stopped together, because an emptied host can
-   * rejoin that cluster through any of its seeds, also one that was removed from this cluster.
-   */
-  private String adviceOnForeignHosts() {
-    return ". Correct the address. If the other cluster's data isn't needed, stop all of "
-        + foreign
-        + ", and start them with empty directories";
-  }
-
-  /**
-   * Reports the replicas that can't follow the leader because of a lost or abandoned recovery. A fenced replica needs a restart.
-   * A replica with that recovery's higher term needs an empty directory, because terms never fall.
-   */
-  private void addLostRecoveries(GroupRecord group, Copy leader, List<String> pending) {
-    for (Copy copy : copies(group.getId())) {
-      ReplicaReport report = copy.report();
-      if (copy.hasKeptTermBeyond(leader)) {
-        pending.add(
-            "%s has followed another recovery of %s. Start it with an empty directory"
-                .formatted(copy.host(), group.getName()));
-      } else if (report.getRemoved() && report.getReady() && copy.isVoterIn(leader.membership())) {
-        pending.add(
-            "%s was fenced by a lost recovery of %s. Restart it"
-                .formatted(copy.host(), group.getName()));
-      }
-    }
-  }
-
-  private void addPending(Metadata metadata, GroupRecord group, List<String> pending) {
-    List<Copy> copies = copies(group.getId());
-    Optional<Copy> leader = leader(group.getId());
-    boolean isDeleted = group.getState() == State.DELETED;
-    copies.stream()
-        .filter(copy -> !isDeleted || !copy.report().getStall().isEmpty())
-        .forEach(copy -> addProblem(group.getName(), copy, pending));
-    copies.stream()
-        .map(copy -> copy.report().getLeader())
-        .distinct()
-        .filter(host -> !host.isEmpty() && !metadata.hosts().containsKey(host))
-        .forEach(host ->
-            pending.add("%s leads %s, but isn't a host. Add it".formatted(host, group.getName())));
-    leader.ifPresent(current -> addLostRecoveries(group, current, pending));
-    // After an undeletion or a recovery, the group can still be assigned to hosts that were removed
-    // meanwhile.
-    List<String> removed =
-        group.getPlacesList().stream().filter(host -> !metadata.hosts().containsKey(host)).toList();
-    if (hasFailed(group)) {
-      pending.add(
-          "%s has failed on %s. Correct the cause and restart them, or delete the group"
-              .formatted(group.getName(), new Stops(group).hosts()));
-    }
-    if (!isDeleted && awaitsImport(group)) {
-      pending.add(
-          "%s waits for its import on %s. If that was interrupted, repeat it, or delete the group"
-              .formatted(group.getName(), group.getImporter()));
-    } else if (!isDeleted && leader.isEmpty()) {
-      pending.add(group.getName() + " has no leader" + adviceOnLostVoters(copies));
-    } else if (!isDeleted && !removed.isEmpty()) {
-      pending.add(
-          "%s still has places on the removed hosts %s. If no host can take them, add one, or lower the number of replicas"
-              .formatted(group.getName(), removed));
-    } else if (!isDeleted && !Metadata.isSettled(group)) {
-      pending.add(group.getName() + " is moving to " + group.getPlacesList());
-    } else if (!isDeleted) {
-      Membership members = leader.get().membership();
-      List<String> behind = new ArrayList<>(group.getPlacesList());
-      copies.stream()
-          .filter(copy ->
-              copy.report().getReady()
-                  && copy.isVoterIn(members)
-                  && members.directories().containsKey(NodeId.of(copy.host())))
-          .forEach(copy -> behind.remove(copy.host()));
-      if (!behind.isEmpty()) {
-        pending.add(behind + " haven't caught up with " + group.getName());
-      } else if (metadata.mustHandOver(group, leader.get().host())) {
-        pending.add(
-            "%s is handing %s over to %s"
-                .formatted(leader.get().host(), group.getName(), group.getPlaces(0)));
-      }
-    }
-  }
-
-  private boolean awaitsImport(GroupRecord group) {
-    return !group.getImporter().isEmpty()
-        && !Metadata.hasEverSettled(group)
-        && copies(group.getId()).stream().noneMatch(Copy::hasData);
-  }
-
-  private void addProblem(String group, Copy copy, List<String> pending) {
-    String replica = "the replica of " + group + " on " + copy.host();
-    if (!copy.report().getFailure().isEmpty()) {
-      pending.add(replica + " has stopped: " + copy.report().getFailure());
-      if (!ready(Metadata.GROUP).isEmpty() && !metadata().hosts().containsKey(copy.host())) {
-        // The host isn't in the metadata, so no leader contacts it, and its replica would wait for
-        // a repair forever.
-        pending.add(
-            copy.host()
-                + " is no host of the cluster. Stop it. To add "
-                + copy.host()
-                + ", start it with an empty directory");
-      }
-    } else if (!copy.report().getStall().isEmpty()) {
-      pending.add(replica + " is stalled: " + copy.report().getStall());
-    } else if (!copy.report().getProblem().isEmpty()) {
-      pending.add(replica + " takes no part: " + copy.report().getProblem());
-    } else if (copy.hasDiverged()) {
-      pending.add(replica + " has diverged: " + copy.report().getDivergence());
-    } else if (copy.report().getComparing() && copy.report().getReady()) {
-      pending.add(replica + " hasn't been compared with the others yet");
-    } else if (!copy.report().getLostHistory().isEmpty()
-        && copy.report().getLeader().equals(copy.host())) {
-      pending.add("each replica of " + group + " has diverged: " + copy.report().getLostHistory());
-    }
-  }
-
-  /** Returns the names that all lists contain; none if there is no list. */
-  private static SortedSet<String> common(Stream<List<String>> lists) {
-    return lists
-        .map(TreeSet::new)
-        .reduce((all, next) -> {
-          all.retainAll(next);
-          return all;
-        })
-        .orElseGet(TreeSet::new);
   }
 }

@@ -2,6 +2,8 @@ package io.balsa.raft.server.admin;
 
 import io.balsa.raft.server.admin.ClusterView.Copy;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
@@ -27,41 +29,44 @@ record DuplicateHosts(ClusterView view, Set<String> lost) {
    * Describes each process without data that has the name of one with data. If it runs where the others look for this host, it
    * receives the messages that the metadata group needs for an election.
    */
-  static List<String> emptyOnes(ClusterView view) {
+  static List<Problem> emptyOnes(ClusterView view) {
     return view.duplicates().entrySet().stream()
         .filter(duplicate -> isEmpty(duplicate.getValue()))
         .filter(duplicate -> !isEmpty(preferredTo(duplicate.getValue(), view)))
         .map(duplicate ->
-            "two processes answer as %s, and the one at %s has no data. Stop it"
-                .formatted(duplicate.getValue().getName(), duplicate.getKey()))
+            Problem.of(Cause.EMPTY_DUPLICATE)
+                .withHost(duplicate.getValue().getName())
+                .withEndpoint(duplicate.getKey()))
         .toList();
   }
 
   /** Tells the operator which process to stop; empty if no ignored process has data that all others lack. */
-  Optional<String> obstacle() {
+  Optional<Problem> obstacle() {
     return view.duplicates().entrySet().stream()
         .flatMap(duplicate -> advice(duplicate.getKey(), duplicate.getValue()).stream())
         .findFirst();
   }
 
-  private Optional<String> advice(String ignoredAt, HostReport ignored) {
+  private Optional<Problem> advice(String ignoredAt, HostReport ignored) {
     String host = ignored.getName();
     HostReport preferred = preferredTo(ignored, view);
-    String preferredAt = view.endpoints().get(host);
+    String preferredAt = Objects.requireNonNull(view.endpoints().get(host));
     String onlyIgnored = liveGroups(ignored, copy -> mayBeOnlyNewest(copy, preferred));
     String onlyPreferred = liveGroups(preferred, copy -> mayBeOnlyNewest(copy, ignored));
     if (onlyIgnored.isEmpty()) {
       return Optional.empty();
     }
 
-    String remedy =
+    String newer = "the one at %s may have newer data of %s".formatted(ignoredAt, onlyIgnored);
+    Problem problem =
         onlyPreferred.isEmpty()
-            ? "Stop the one at " + preferredAt
-            : "But the one at %s may have the newest data of %s. Stop the one whose data you give up"
-                .formatted(preferredAt, onlyPreferred);
-    return Optional.of(
-        "two processes answer as %s, and the one at %s may have newer data of %s. %s"
-            .formatted(host, ignoredAt, onlyIgnored, remedy));
+            ? Problem.of(Cause.STALE_DUPLICATE).withEndpoint(preferredAt).withDetail(newer)
+            : Problem.of(Cause.DUPLICATES_DIFFER)
+                .withEndpoints(List.of(ignoredAt, preferredAt))
+                .withDetail(
+                    "%s. But the one at %s may have the newest data of %s"
+                        .formatted(newer, preferredAt, onlyPreferred));
+    return Optional.of(problem.withHost(host));
   }
 
   /** Lists the live groups whose replica in this process meets the condition, separated by commas. */

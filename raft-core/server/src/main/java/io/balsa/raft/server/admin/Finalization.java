@@ -1,10 +1,15 @@
 package io.balsa.raft.server.admin;
 
 import static io.balsa.raft.server.rpc.Obstacles.NO_OBSTACLE;
+import static io.balsa.raft.server.rpc.Obstacles.inProgress;
 
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.client.ClusterClient;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
+import io.balsa.raft.server.problem.RefusedException;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
@@ -33,7 +38,7 @@ public final class Finalization {
   private static final int UNRECORDED = -1;
 
   private final ClusterClient client;
-  private final AdminCalls calls;
+  private final AdminCall call;
   private final long start;
 
   /**
@@ -44,9 +49,9 @@ public final class Finalization {
 
   private record Upgrade(long group, String name, int version) {}
 
-  public Finalization(ClusterClient client, AdminCalls calls) {
+  public Finalization(ClusterClient client, AdminCall call) {
     this.client = client;
-    this.calls = calls;
+    this.call = call;
     this.start = client.runtime().nanoTime();
   }
 
@@ -54,42 +59,42 @@ public final class Finalization {
    * Takes the next step of finalizing the upgrade. Returns {@code NO_OBSTACLE} when it is complete, and otherwise the reason to
    * call again.
    */
-  public String advance(ClusterView view) {
+  public List<Problem> advance(ClusterView view) {
     if (formerFailures == null) {
       formerFailures =
           rehearsals(view).filter(each -> !each.getFailure().isEmpty()).collect(Collectors.toSet());
     }
-    List<String> obstacles = new ArrayList<>();
+    List<Problem> obstacles = new ArrayList<>();
     rehearsals(view)
         .map(Rehearsal::getOverdue)
         .filter(text -> !text.isEmpty())
-        .forEach(obstacles::add);
-    obstacles.addAll(view.pending());
+        .forEach(text -> obstacles.add(Problem.of(Cause.REHEARSAL_OVERDUE).withDetail(text)));
+    obstacles.addAll(new Diagnosis(view).obstacles());
     List<Upgrade> upgrades = upgrades(view, obstacles);
     AdminRequest.FirstVersions raised = raisedFirstVersions(view, obstacles);
     List<Upgrade> unrehearsed =
         upgrades.stream().filter(upgrade -> !unrehearsed(view, upgrade).isEmpty()).toList();
     if (!obstacles.isEmpty()) {
-      return String.join("; ", obstacles);
+      return obstacles;
     } else if (!unrehearsed.isEmpty()) {
-      String obstacle = rehearse(view, unrehearsed);
+      List<Problem> obstacle = rehearse(view, unrehearsed);
       return obstacle.isEmpty()
-          ? unrehearsed.size() + " groups are rehearsing the finalization"
+          ? List.of(inProgress(unrehearsed.size() + " groups are rehearsing the finalization"))
           : obstacle;
     } else if (raised.hasFactoryVersion() || raised.getDeclaredVersionsCount() > 0) {
       // Raises the version for new groups first, so that the next step sees every group that was
       // created with the old version.
       AdminRequest.Builder request = AdminRequest.newBuilder().setFinalizeNewGroups(raised);
-      String obstacle =
-          calls.sendToAny(view.current(), request.setVersion(view.metadata().version()));
+      List<Problem> obstacle =
+          call.sendToAny(view, view.current(), request.setVersion(view.metadata().version()));
       return obstacle.isEmpty()
-          ? "new groups get the new version, but the existing ones lack it"
+          ? List.of(inProgress("new groups get the new version, but the existing ones lack it"))
           : obstacle;
     }
     return forEach(upgrades, upgrade -> finalizeGroup(view, upgrade));
   }
 
-  private static List<Upgrade> upgrades(ClusterView view, List<String> obstacles) {
+  private static List<Upgrade> upgrades(ClusterView view, List<Problem> obstacles) {
     List<Upgrade> upgrades = new ArrayList<>();
     for (GroupRecord group : view.metadata().live()) {
       if (view.isLeftOut(group)) {
@@ -97,12 +102,18 @@ public final class Finalization {
       }
       Membership members = view.membership(group.getId());
       if (members.versions().initialMax().isPresent()) {
-        obstacles.add("the group " + group.getName() + " has no version yet");
+        obstacles.add(
+            inProgress("the group " + group.getName() + " has no version yet")
+                .withGroup(group.getName()));
       } else if (members.versions().isUpgrading()) {
         int version = Collections.max(members.versions().members().values());
         upgrades.add(new Upgrade(group.getId(), group.getName(), version));
         if (!members.olderThan(version).isEmpty()) {
-          obstacles.add(older(members.olderThan(version), group.getName()));
+          obstacles.add(
+              older(
+                      members.olderThan(version).stream().map(NodeId::value).toList(),
+                      group.getName())
+                  .withGroup(group.getName()));
         }
       }
     }
@@ -114,7 +125,7 @@ public final class Finalization {
    * metadata records.
    */
   private static AdminRequest.FirstVersions raisedFirstVersions(
-      ClusterView view, List<String> obstacles) {
+      ClusterView view, List<Problem> obstacles) {
     Metadata metadata = view.metadata();
     Set<String> live = metadata.liveNames();
     SortedMap<Integer, List<String>> factories = new TreeMap<>();
@@ -133,7 +144,10 @@ public final class Finalization {
                   machine.getVersion(),
                   host);
             } else if (machine.getFailure().isEmpty() && !live.contains(name)) {
-              obstacles.add(host.getName() + " hasn't reported its version of " + name);
+              obstacles.add(
+                  inProgress(host.getName() + " hasn't reported its version of " + name)
+                      .withHost(host.getName())
+                      .withGroup(name));
             }
           });
     }
@@ -146,7 +160,7 @@ public final class Finalization {
     }
     declared.forEach((name, hosts) -> {
       if (hosts.size() > 1 && !live.contains(name)) {
-        obstacles.add(older(hosts.values().iterator().next(), name));
+        obstacles.add(older(hosts.values().iterator().next(), name).withGroup(name));
       } else if (hosts.firstKey() > metadata.declaredVersions().getOrDefault(name, UNRECORDED)) {
         raised.putDeclaredVersions(name, hosts.firstKey());
       }
@@ -158,8 +172,8 @@ public final class Finalization {
     hosts.computeIfAbsent(version, any -> new ArrayList<>()).add(host.getName());
   }
 
-  private static String older(Object hosts, String code) {
-    return "%s have an older version of %s. Upgrade them".formatted(hosts, code);
+  private static Problem older(List<String> hosts, String code) {
+    return Problem.of(Cause.HOSTS_NOT_UPGRADED).withHosts(hosts).withDetail(code);
   }
 
   private static Stream<Rehearsal> rehearsals(ClusterView view) {
@@ -174,7 +188,7 @@ public final class Finalization {
         .toList();
   }
 
-  private String rehearse(ClusterView view, List<Upgrade> upgrades) {
+  private List<Problem> rehearse(ClusterView view, List<Upgrade> upgrades) {
     Metadata metadata = view.metadata();
     AdminRequest.Rehearse.Builder turns = AdminRequest.Rehearse.newBuilder();
     for (Upgrade upgrade : upgrades) {
@@ -187,7 +201,7 @@ public final class Finalization {
     AdminRequest.Builder request = AdminRequest.newBuilder().setRehearseFinalization(turns);
     return turns.getHostsByGroupCount() == 0
         ? NO_OBSTACLE
-        : calls.sendToAny(view.current(), request.setVersion(metadata.version()));
+        : call.sendToAny(view, view.current(), request.setVersion(metadata.version()));
   }
 
   /**
@@ -204,17 +218,22 @@ public final class Finalization {
       } else if (rehearsal.getFailure().isEmpty()) {
         return Optional.empty();
       }
-      throw new IllegalStateException(
-          "the group %s can't finalize version %d on %s: %s. Correct the cause, or go back"
-              .formatted(upgrade.name(), upgrade.version(), copy.host(), rehearsal.getFailure()));
+      throw new RefusedException(
+          Problem.of(Cause.REHEARSAL_FAILED)
+              .withGroup(upgrade.name())
+              .withHost(copy.host())
+              .withDetail(
+                  "version %d on %s: %s"
+                      .formatted(upgrade.version(), copy.host(), rehearsal.getFailure())));
     }
     return Optional.of(remaining.get(0).host());
   }
 
-  private String finalizeGroup(ClusterView view, Upgrade upgrade) {
+  private List<Problem> finalizeGroup(ClusterView view, Upgrade upgrade) {
     var request =
         AdminRequest.Finalize.newBuilder().setGroup(upgrade.group()).setVersion(upgrade.version());
-    return calls.sendToAny(
+    return call.sendToAny(
+        view,
         view.readyEndpoints(upgrade.group()),
         AdminRequest.newBuilder().setFinalizeUpgrade(request));
   }
@@ -223,12 +242,12 @@ public final class Finalization {
    * Runs the step for each group. Stops when a step returns a reason to retry, or the client's timeout has passed, and returns
    * that reason; otherwise {@code NO_OBSTACLE}.
    */
-  private String forEach(List<Upgrade> upgrades, Function<Upgrade, String> step) {
-    String obstacle = NO_OBSTACLE;
+  private List<Problem> forEach(List<Upgrade> upgrades, Function<Upgrade, List<Problem>> step) {
+    List<Problem> obstacle = NO_OBSTACLE;
     for (int i = 0; i < upgrades.size() && obstacle.isEmpty(); i++) {
       obstacle =
           client.runtime().nanoTime() - start >= client.timeout().toNanos()
-              ? upgrades.size() - i + " groups remain"
+              ? List.of(inProgress(upgrades.size() - i + " groups remain"))
               : step.apply(upgrades.get(i));
     }
     return obstacle;

@@ -5,18 +5,21 @@ import static io.balsa.raft.server.rpc.Obstacles.NO_OBSTACLE;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.admin.ClusterView.Copy;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
+import io.balsa.raft.server.problem.RefusedException;
+import io.balsa.raft.server.rpc.Obstacles;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 
 /** One call of {@code RaftAdmin.repairGroup}. Replaces one replica at a time, so that the group keeps its quorum. Not thread-safe. */
 public final class GroupRepair {
-  private final AdminCalls calls;
+  private final AdminCall call;
   private final String name;
   private final String kept;
 
@@ -29,29 +32,23 @@ public final class GroupRepair {
   private final Set<String> replaced = new HashSet<>();
 
   /** @param kept the host whose state the group keeps; empty for the state that it serves */
-  public GroupRepair(AdminCalls calls, String name, String kept) {
-    this.calls = calls;
+  public GroupRepair(AdminCall call, String name, String kept) {
+    this.call = call;
     this.name = name;
     this.kept = kept;
   }
 
   /** Takes the next step. Returns {@code NO_OBSTACLE} when no replica that answers differs, and otherwise what the repair waits for. */
-  public String advance() {
-    ClusterView view = calls.observe(true);
+  public List<Problem> advance() {
+    ClusterView view = call.observe(true);
     if (view.metadata().isBlank()) {
-      return "no host with the metadata answers: " + view.problems();
+      return List.of(view.explain(Cause.METADATA_UNAVAILABLE));
     }
-    long group =
-        view.metadata()
-            .named(name)
-            .filter(each -> each.getState() == GroupRecord.State.LIVE)
-            .findAny()
-            .orElseThrow(() ->
-                new IllegalStateException("there is no group " + name + ". Nothing was changed"))
-            .getId();
+    GroupRecord record = view.metadata().requireLive(name);
+    long group = record.getId();
     Copy leader = view.leader(group).orElse(null);
     if (leader == null) {
-      return name + " has no leader";
+      return List.of(new GroupProblems(view, view.metadata()).whyLeaderless(record));
     }
     List<Copy> copies =
         view.ready(group).stream().filter(copy -> !copy.report().getWitness()).toList();
@@ -59,33 +56,42 @@ public final class GroupRepair {
     Copy source =
         copies.stream().filter(copy -> copy.host().equals(sourceHost)).findAny().orElse(null);
     if (source == null) {
-      return kept + " has no running replica of " + name + " with data";
+      return List.of(
+          problem(Cause.INVALID_REQUEST)
+              .withHost(kept)
+              .withDetail(kept + " has no running replica of " + name + " with data"));
     } else if (kept.isEmpty() && !agrees(source)) {
-      return "no replica with the history of %s leads it. Start the silent hosts, or name the host whose state the group should keep"
-          .formatted(name);
+      return List.of(
+          problem(Cause.STATE_UNCHOSEN)
+              .withDetail(
+                  "no replica with the history of %s leads it. Start the silent hosts, or name the host whose state the group should keep"
+                      .formatted(name)));
     } else if (kept.isEmpty()
         && !source.report().getLostHistory().isEmpty()
         && copies.stream().anyMatch(Copy::hasDiverged)) {
-      throw new IllegalStateException(
-          "%s has lost its history, and its replicas differ. Name the host whose state it should keep"
-              .formatted(name));
+      throw new RefusedException(
+          problem(Cause.STATE_UNCHOSEN)
+              .withDetail(
+                  "%s has lost its history, and its replicas differ. Name the host whose state it should keep"
+                      .formatted(name)));
     } else if (!agrees(source) || !source.report().getLostHistory().isEmpty()) {
-      String obstacle =
-          send(view, source, AdminRequest.newBuilder().setKeepReplica(Recovery.replica(source)));
-      return obstacle.isEmpty() ? name + " is adopting the state of " + sourceHost : obstacle;
+      List<Problem> obstacles =
+          call.send(
+              view, sourceHost, AdminRequest.newBuilder().setKeepReplica(Recovery.replica(source)));
+      return obstacles.isEmpty()
+          ? waitsFor(name + " is adopting the state of " + sourceHost)
+          : obstacles;
     }
     return replaceNext(view, leader, copies);
   }
 
-  private String replaceNext(ClusterView view, Copy leader, List<Copy> copies) {
+  private List<Problem> replaceNext(ClusterView view, Copy leader, List<Copy> copies) {
     Membership members = leader.membership();
     List<Copy> diverged = copies.stream().filter(Copy::hasDiverged).toList();
     List<String> divergedHosts = diverged.stream().map(Copy::host).toList();
     requested.stream().filter(host -> !divergedHosts.contains(host)).forEach(replaced::add);
     if (!Collections.disjoint(replaced, divergedHosts)) {
-      throw new IllegalStateException(
-          "a replica of %s has diverged again after its repair. Correct the code first; see the status"
-              .formatted(name));
+      throw new RefusedException(problem(Cause.DIVERGED_AGAIN).withHosts(divergedHosts));
     }
     Set<String> unfinished = new TreeSet<>(requested);
     unfinished.removeIf(host -> !members.contains(NodeId.of(host)));
@@ -96,11 +102,12 @@ public final class GroupRepair {
         .filter(copy -> copy.report().getComparing())
         .forEach(copy -> unfinished.add(copy.host()));
     if (!unfinished.isEmpty()) {
-      return "the replicas on " + unfinished + " are being filled or compared";
+      return waitsFor("the replicas on " + unfinished + " are being filled or compared");
     } else if (diverged.isEmpty()) {
       return NO_OBSTACLE;
     } else if (!leader.report().getCanRefill()) {
-      return "the leader " + leader.host() + " has no snapshot of the group's history yet";
+      return waitsFor(
+          "the leader " + leader.host() + " has no snapshot of the group's history yet");
     }
     Copy next = diverged.get(0);
     long others =
@@ -109,22 +116,26 @@ public final class GroupRepair {
             .count();
     if (members.isJoint()
         || (members.voters().size() > 2 && 2 * others <= members.voters().size())) {
-      return "%s needs the vote of %s. Start its other voters, or replace their hosts"
-          .formatted(name, next.host());
+      return List.of(problem(Cause.VOTE_NEEDED).withHost(next.host()));
     }
-    String obstacle =
-        send(view, next, AdminRequest.newBuilder().setReplaceReplica(Recovery.replica(next)));
-    if (obstacle.isEmpty()) {
+    List<Problem> obstacles =
+        call.send(
+            view, next.host(), AdminRequest.newBuilder().setReplaceReplica(Recovery.replica(next)));
+    if (obstacles.isEmpty()) {
       requested.add(next.host());
     }
-    return obstacle.isEmpty() ? next.host() + " is replacing its replica" : obstacle;
+    return obstacles.isEmpty() ? waitsFor(next.host() + " is replacing its replica") : obstacles;
   }
 
   private static boolean agrees(Copy copy) {
     return !copy.hasDiverged() && !copy.report().getComparing();
   }
 
-  private String send(ClusterView view, Copy copy, AdminRequest.Builder request) {
-    return calls.send(Objects.requireNonNull(view.endpoints().get(copy.host())), request);
+  private Problem problem(Cause cause) {
+    return Problem.of(cause).withGroup(name);
+  }
+
+  private List<Problem> waitsFor(String step) {
+    return List.of(Obstacles.inProgress(step).withGroup(name));
   }
 }

@@ -4,6 +4,8 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.admin.ClusterView.Copy;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import java.util.Comparator;
@@ -20,7 +22,7 @@ import java.util.stream.Stream;
  *
  * @param duplicateObstacle the result of {@link DuplicateHosts#obstacle}, which is the same for all groups
  */
-public record Recovery(ClusterView view, Set<String> lost, Optional<String> duplicateObstacle) {
+public record Recovery(ClusterView view, Set<String> lost, Optional<Problem> duplicateObstacle) {
   public Recovery(ClusterView view, Set<String> lost) {
     this(view, lost, new DuplicateHosts(view, lost).obstacle());
   }
@@ -31,17 +33,17 @@ public record Recovery(ClusterView view, Set<String> lost, Optional<String> dupl
   /** The group has a leader, and needs no further recovery. */
   public record Done() implements Step {}
 
-  public record Wait(String reason) implements Step {}
+  public record Wait(Problem reason) implements Step {}
 
   public record Send(String host, AdminRequest.Builder request) implements Step {}
 
   /** Describes a host that neither answers nor was named as lost. It blocks the recovery, because it may have the newest data. */
-  public Optional<String> unexcusedSilence() {
+  public Optional<Problem> unexcusedSilence() {
     return view.metadata().hosts().values().stream()
         .filter(
             host -> !view.reports().containsKey(host.getName()) && !lost.contains(host.getName()))
         .findFirst()
-        .map(host -> host.getName() + " doesn't answer. Start it, or name it as lost");
+        .map(host -> Problem.of(Cause.HOST_SILENT).withHost(host.getName()));
   }
 
   public Step next(long group, String name) {
@@ -58,7 +60,7 @@ public record Recovery(ClusterView view, Set<String> lost, Optional<String> dupl
               old -> new Send(old.host(), AdminRequest.newBuilder().setDiscard(replica(old))))
           .orElseGet(Done::new);
     } else if (current.stream().anyMatch(copy -> !copy.report().getLeader().isEmpty())) {
-      return new Wait("a replica of " + name + " still hears a leader");
+      return new Wait(Problem.of(Cause.LEADER_STILL_HEARD).withGroup(name));
     }
     return duplicateObstacle
         .<Step>map(Wait::new)
@@ -84,21 +86,22 @@ public record Recovery(ClusterView view, Set<String> lost, Optional<String> dupl
             .max(Comparator.comparing(Copy::last));
     if (newest.isPresent() && newest.get().hasDiverged() && sound.isPresent()) {
       return new Wait(
-          "%s has the log of %s through entry %d, but has diverged; %s has it only through entry %d. Name the one to give up as lost"
-              .formatted(
-                  newest.get().host(),
-                  name,
-                  newest.get().last().index(),
-                  sound.get().host(),
-                  sound.get().last().index()));
+          Problem.of(Cause.NEWEST_DIVERGED)
+              .withGroup(name)
+              .withHosts(List.of(newest.get().host(), sound.get().host()))
+              .withDetail(
+                  "%s has the log of %s through entry %d, but has diverged; %s has it only through entry %d"
+                      .formatted(
+                          newest.get().host(),
+                          name,
+                          newest.get().last().index(),
+                          sound.get().host(),
+                          sound.get().last().index())));
     }
     return newest.isEmpty()
         ? new Wait(
-            "no host that answers has data of "
-                + name
-                + (group == Metadata.GROUP
-                    ? ". Name such a host as a seed, or restore the groups in a new cluster"
-                    : ". Delete the group, repeat this call, and restore the group from an archive"))
+            Problem.of(group == Metadata.GROUP ? Cause.METADATA_GONE : Cause.GROUP_DATA_GONE)
+                .withGroup(name))
         : recoverFrom(newest.get(), current, name);
   }
 
@@ -125,18 +128,13 @@ public record Recovery(ClusterView view, Set<String> lost, Optional<String> dupl
             .filter(host -> !withData.contains(host) && !lost.contains(host))
             .toList();
     if (!unexcused.isEmpty()) {
-      return new Wait(
-          unexcused
-              + " show no data of "
-              + name
-              + ". Start them with their data, or name them as lost");
+      return new Wait(Problem.of(Cause.HOSTS_WITHOUT_DATA).withGroup(name).withHosts(unexcused));
     }
     if (copies.stream().anyMatch(candidate -> canBeElected(candidate, copies))) {
       return new Wait(
-          "a majority of "
-              + name
-              + " has its data, but elects no leader. See the logs of "
-              + members.voters());
+          Problem.of(Cause.ELECTION_POSSIBLE)
+              .withGroup(name)
+              .withHosts(members.voters().stream().map(NodeId::value).toList()));
     }
     return new Send(
         survivor.host(),

@@ -2,9 +2,12 @@ package io.balsa.raft.server.host;
 
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.lifecycle.DirectoryLocation;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.settings.ServerSettings;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
@@ -64,7 +67,7 @@ final class AddressBook {
     this.transport = transport;
     location = new DirectoryLocation(settings.disk(), settings.directory());
     try {
-      location.arrive(settings.self(), settings.endpoint(), settings.relocation(), store);
+      arrive(store);
       isConfined = location.isConfined();
     } catch (IOException e) {
       throw new StorageException("can't use " + settings.directory() + ": " + e, e);
@@ -77,6 +80,22 @@ final class AddressBook {
           "{}: the directory has a new endpoint; contacting only {} until the cluster has recorded them",
           settings.self(),
           known);
+    }
+  }
+
+  private void arrive(LogStore store) throws IOException {
+    try {
+      location.arrive(settings.self(), settings.endpoint(), settings.relocation(), store);
+    } catch (InvalidConfigException e) {
+      throw location
+          .endpoint()
+          .map(former ->
+              Problem.of(Cause.DIRECTORY_MOVED)
+                  .withHost(settings.self().value())
+                  .withEndpoint(former)
+                  .withDetail(String.valueOf(e.getMessage()))
+                  .attachTo(e))
+          .orElse(e);
     }
   }
 

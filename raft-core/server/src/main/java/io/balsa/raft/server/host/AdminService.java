@@ -8,15 +8,24 @@ import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.server.locks.LockMachine;
 import io.balsa.raft.server.metadata.HolderRelease;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.NewGroups;
 import io.balsa.raft.server.metadata.Placement;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.OutcomeUnknownException;
+import io.balsa.raft.server.problem.Problem;
+import io.balsa.raft.server.problem.RefusedException;
+import io.balsa.raft.server.rpc.AdminAnswer;
 import io.balsa.raft.server.rpc.Failures;
 import io.balsa.raft.server.rpc.GroupNames;
+import io.balsa.raft.server.rpc.Obstacles;
 import io.balsa.raft.server.rpc.Protobuf;
 import io.balsa.raft.server.settings.ServerSettings;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
@@ -27,6 +36,7 @@ import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -78,19 +88,53 @@ final class AdminService {
     this.timers = timers;
   }
 
-  /**
-   * Returns a {@link HostReport} for a report. For other requests, returns no bytes if they are done, and otherwise the reason to
-   * repeat them. The future fails if a request is refused.
-   */
-  CompletableFuture<Bytes> execute(Bytes encoded, boolean isAdministrator) {
+  /** Returns a {@link HostReport} for a report, and otherwise an {@link AdminAnswer}. */
+  CompletableFuture<Outcome<Bytes>> execute(Bytes encoded, boolean isAdministrator) {
     AdminRequest request = Protobuf.decode(AdminRequest.parser(), encoded);
-    if (!request.hasReport() && !isAdministrator) {
-      throw new IllegalStateException(
-          server.name()
-              + " doesn't allow administration by this client; see RaftServer.Builder.allowAdministration");
+    if (request.hasReport()) {
+      return report(request.getReport())
+          .thenApply(body -> new Outcome.Committed<>(EntryId.ZERO, body));
     }
+    return CompletableFuture.completedFuture(request)
+        .thenCompose(received -> isAdministrator ? dispatch(received) : refuse(Cause.NOT_PERMITTED))
+        .exceptionally(failure -> answerTo(Failures.unwrap(failure)))
+        .thenApply(answer -> answer.encode(request.getReadsAnswers()));
+  }
+
+  /** Only a refusal and a failed read show that nothing has happened. */
+  private AdminAnswer answerTo(Throwable failure) {
+    return switch (failure) {
+      case RefusedException refusal -> AdminAnswer.refused(refusal.problems());
+      case OutcomeUnknownException unknown -> new AdminAnswer(unknown.problems(), true, true);
+      case ReadFailedException _ ->
+          AdminAnswer.later(
+              own(Cause.METADATA_UNAVAILABLE).withDetail(server.name() + " knows none"));
+      case NodeStoppedException _ -> AdminAnswer.unconfirmed(own(Cause.HOST_STARTING));
+      default ->
+          new AdminAnswer(
+              List.of(own(Cause.UNCONFIRMED).withDetail(describe(failure))), true, true);
+    };
+  }
+
+  private static String describe(Throwable failure) {
+    return Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+  }
+
+  /** Returns a problem of this host. */
+  private Problem own(Cause cause) {
+    return Problem.of(cause).withHost(server.name());
+  }
+
+  private CompletableFuture<AdminAnswer> refuse(Cause cause) {
+    return CompletableFuture.completedFuture(AdminAnswer.refused(List.of(own(cause))));
+  }
+
+  private static CompletableFuture<AdminAnswer> later(Problem obstacle) {
+    return CompletableFuture.completedFuture(AdminAnswer.later(obstacle));
+  }
+
+  private CompletableFuture<AdminAnswer> dispatch(AdminRequest request) {
     return switch (request.getRequestCase()) {
-      case REPORT -> report(request.getReport());
       case BOOTSTRAP -> bootstrap();
       case ADD_HOST -> place(request, to -> to.addHost(request.getAddHost()));
       case REMOVE_HOST -> place(request, to -> to.removeHost(request.getRemoveHost()));
@@ -146,8 +190,7 @@ final class AdminService {
           change(
               request,
               (metadata, change) -> raise(metadata, change, request.getFinalizeNewGroups()));
-      case REQUEST_NOT_SET ->
-          throw new IllegalArgumentException("this host is too old for the request; upgrade it");
+      case REPORT, REQUEST_NOT_SET -> refuse(Cause.HOST_TOO_OLD);
     };
   }
 
@@ -186,8 +229,12 @@ final class AdminService {
               .keySet()
               .forEach(host -> report.addWantedHosts(host.value()));
           reports.forEach(replica -> report.addReplicas(replica.join()));
-          replicas.failures.forEach(
-              (group, failure) -> report.addReplicasBuilder().setGroup(group).setFailure(failure));
+          replicas.failures.forEach((group, failure) ->
+              report
+                  .addReplicasBuilder()
+                  .setGroup(group)
+                  .setFailure(failure)
+                  .setFailureCause(replicas.failures.causeOf(group).name()));
           report.getReplicasBuilderList().forEach(repairs::explain);
           report.getReplicasBuilderList().forEach(diverged::explain);
           report.getReplicasBuilderList().forEach(replicas.rehearsals::explain);
@@ -195,45 +242,46 @@ final class AdminService {
         });
   }
 
-  private CompletableFuture<Bytes> bootstrap() {
+  private CompletableFuture<AdminAnswer> bootstrap() {
     ServerSettings settings = server.settings();
     Set<NodeId> first =
         (settings.wantedHosts().isEmpty() ? settings.seeds() : settings.wantedHosts()).keySet();
     if (server.host().identity().cluster() != NO_CLUSTER) {
-      return CompletableFuture.completedFuture(Bytes.EMPTY);
+      return CompletableFuture.completedFuture(AdminAnswer.DONE);
     } else if (!first.contains(settings.self())) {
-      return CompletableFuture.completedFuture(
-          Bytes.utf8("it isn't one of the first hosts " + first));
+      return later(
+          own(Cause.INVALID_REQUEST)
+              .withDetail(server.name() + " isn't one of the first hosts " + first));
     }
-    CompletableFuture<Bytes> result =
-        server.host().bootstrap(first).cluster().thenApply(cluster -> Bytes.EMPTY);
+    CompletableFuture<AdminAnswer> result =
+        server.host().bootstrap(first).cluster().thenApply(cluster -> AdminAnswer.DONE);
+    Problem waits =
+        Problem.of(Cause.BOOTSTRAP_WAITS).withHosts(first.stream().map(NodeId::value).toList());
     timers.schedule(
-        server.electionTimeouts(2),
-        () ->
-            result.complete(
-                Bytes.utf8(
-                    "the bootstrap waits until all of " + first + " run and reach each other")));
+        server.electionTimeouts(2), () -> result.complete(AdminAnswer.unconfirmed(waits)));
     return result;
   }
 
-  private CompletableFuture<Bytes> finalizeUpgrade(AdminRequest.Finalize request) {
+  private CompletableFuture<AdminAnswer> finalizeUpgrade(AdminRequest.Finalize request) {
     RaftNode<?> node =
         Optional.ofNullable(replicas.get(request.getGroup())).flatMap(Replica::node).orElse(null);
     if (node == null) {
-      return CompletableFuture.completedFuture(Bytes.utf8("it has no replica with data"));
+      return later(Obstacles.inProgress(server.name() + " has no replica with data"));
     }
     return node.finalizeUpgrade()
         .thenApply(outcome ->
             node.status().committedMembership().version() >= request.getVersion()
-                ? Bytes.EMPTY
-                : Bytes.utf8("the finalization isn't confirmed: " + outcome));
+                ? AdminAnswer.DONE
+                : AdminAnswer.unconfirmed(
+                    own(Cause.UNCONFIRMED)
+                        .withDetail("the finalization isn't confirmed: " + outcome)));
   }
 
   /**
    * Records in the metadata which host must rehearse the finalization of each group. The requests go through the metadata,
    * because only one host may accept the administrator's calls.
    */
-  private static String rehearse(
+  private static List<Problem> rehearse(
       Metadata metadata, MetadataChange.Builder change, AdminRequest.Rehearse request) {
     for (GroupRecord group : metadata.live()) {
       String host = request.getHostsByGroupMap().get(group.getId());
@@ -248,7 +296,7 @@ final class AdminService {
     return NO_OBSTACLE;
   }
 
-  private static String raise(
+  private static List<Problem> raise(
       Metadata metadata, MetadataChange.Builder change, AdminRequest.FirstVersions versions) {
     if (versions.hasFactoryVersion()) {
       change.setFactoryVersion(
@@ -264,53 +312,74 @@ final class AdminService {
 
   /** Decides an administrator's request: adds the changed records to a metadata change, or returns the reason to try again later. */
   private interface Decision {
-    String decide(Metadata metadata, MetadataChange.Builder change);
+    List<Problem> decide(Metadata metadata, MetadataChange.Builder change);
   }
 
   /** Decides on the current metadata, and commits the change unless the metadata has changed meanwhile. */
-  private CompletableFuture<Bytes> change(AdminRequest request, Decision decision) {
+  private CompletableFuture<AdminAnswer> change(AdminRequest request, Decision decision) {
     RaftNode<Boolean> node = replicas.metadataNode().orElse(null);
     if (node == null) {
-      return CompletableFuture.completedFuture(
-          Bytes.utf8("it belongs to no cluster; see RaftAdmin.bootstrap"));
+      return later(own(Cause.HOST_NOT_JOINED));
     }
     return node.readBarrier()
         .thenComposeAsync(
             index -> {
               Metadata metadata = server.metadata().state();
               if (metadata.isBlank() || metadata.administered() > request.getVersion()) {
-                return CompletableFuture.completedFuture(
+                return later(
                     metadata.isBlank()
-                        ? "the cluster is starting"
-                        : "another request has come first");
+                        ? Problem.of(Cause.CLUSTER_STARTING)
+                        : Obstacles.inProgress("another request has come first"));
               }
               MetadataChange.Builder change =
                   metadata.change().setAdministered(metadata.version() + 1);
-              String obstacle = decision.decide(metadata, change);
+              List<Problem> obstacles = decideOrRefuse(decision, metadata, change);
               // Commits even an empty change if there is no obstacle. It keeps earlier requests
               // with unknown outcomes from taking effect later.
-              return Metadata.isEmpty(change) && !obstacle.isEmpty()
-                  ? CompletableFuture.completedFuture(obstacle)
+              return Metadata.isEmpty(change) && !obstacles.isEmpty()
+                  ? CompletableFuture.completedFuture(new AdminAnswer(obstacles, false, false))
                   : commit(node, change);
             },
-            lane)
-        .thenApply(Bytes::utf8);
+            lane);
   }
 
-  /** Proposes a change of the metadata. The future has {@code NO_OBSTACLE} on success, or the reason to repeat the request. */
-  private CompletableFuture<String> commit(RaftNode<Boolean> node, MetadataChange.Builder change) {
+  /** A decision only fills in the change, so nothing has happened if it fails. */
+  private static List<Problem> decideOrRefuse(
+      Decision decision, Metadata metadata, MetadataChange.Builder change) {
+    try {
+      return decision.decide(metadata, change);
+    } catch (RefusedException | NodeStoppedException e) {
+      throw e;
+    } catch (IllegalArgumentException | IllegalStateException e) {
+      throw Obstacles.invalid(describe(e));
+    } catch (RuntimeException e) {
+      throw new RefusedException(Problem.of(Cause.OTHER).withDetail(describe(e)));
+    }
+  }
+
+  private CompletableFuture<AdminAnswer> commit(
+      RaftNode<Boolean> node, MetadataChange.Builder change) {
     int groups = change.getGroupsCount();
     Metadata.truncate(change, server.settings().config().commandBytesMax());
     int remaining = groups - change.getGroupsCount();
-    String rest = remaining == 0 ? NO_OBSTACLE : remaining + " groups remain";
+    AdminAnswer rest =
+        remaining == 0
+            ? AdminAnswer.DONE
+            : AdminAnswer.unconfirmed(Obstacles.inProgress(remaining + " groups remain"));
+    Problem unconfirmed =
+        own(Cause.UNCONFIRMED).withDetail("the metadata group hasn't confirmed the change");
     return node.propose(Protobuf.encode(change))
         .thenApply(outcome ->
-            outcome instanceof Outcome.Committed<Boolean> done && done.result()
-                ? rest
-                : "the metadata group hasn't confirmed the change");
+            switch (outcome) {
+              case Outcome.Committed<Boolean> done when done.result() -> rest;
+              case Outcome.Unknown<Boolean> _ -> AdminAnswer.unconfirmed(unconfirmed);
+              default ->
+                  AdminAnswer.later(
+                      Obstacles.inProgress("the metadata group hasn't accepted the change"));
+            });
   }
 
-  private CompletableFuture<Bytes> place(
+  private CompletableFuture<AdminAnswer> place(
       AdminRequest request, Consumer<PlacementRequests> decision) {
     return change(
         request,
@@ -320,7 +389,7 @@ final class AdminService {
         });
   }
 
-  private String createGroup(
+  private List<Problem> createGroup(
       Metadata metadata,
       MetadataChange.Builder change,
       AdminRequest.Create request,
@@ -333,14 +402,14 @@ final class AdminService {
       return NO_OBSTACLE;
 
     } else if (!server.settings().hasMachine(name)) {
-      return "it has no state machine for " + name + "; see RaftServer.Builder.group";
+      return List.of(own(Cause.NO_MACHINE).withGroup(name));
     } else if (exists) {
-      throw new IllegalStateException(adviceBeforeRestore(metadata, request, responsive));
+      throw new RefusedException(adviceBeforeRestore(metadata, request, responsive));
     } else if (version.isEmpty()) {
-      return "no host has registered its state machine yet";
+      return List.of(Obstacles.inProgress("no host has registered its state machine yet"));
     } else if (!request.getImporter().isEmpty()
         && metadata.host(request.getImporter()).getDirectory() == NO_DIRECTORY) {
-      return request.getImporter() + " hasn't joined the cluster";
+      return List.of(Problem.of(Cause.HOST_NOT_JOINED).withHost(request.getImporter()));
     } else if (!request.hasRestoreMillis()) {
       archives.requireEmpty(name);
     }
@@ -359,9 +428,10 @@ final class AdminService {
     return groups
         .obstacle(name)
         .or(() -> isEmptyLocks ? formerHolds(metadata) : Optional.empty())
+        .map(List::of)
         .orElseGet(() -> {
           groups.create(draft.build(), version.getAsInt()).ifPresent(change::addGroups);
-          return "too few hosts have joined";
+          return List.of(Obstacles.inProgress("too few hosts have joined"));
         });
   }
 
@@ -370,7 +440,7 @@ final class AdminService {
    * follow it: until all hosts that may have a replica have confirmed a deletion, the group can be neither restored nor
    * undeleted.
    */
-  private String adviceBeforeRestore(
+  private Problem adviceBeforeRestore(
       Metadata metadata, AdminRequest.Create request, List<String> responsive) {
     String name = request.getName();
     Instant restorable = archives.requireRestorable(request);
@@ -381,18 +451,22 @@ final class AdminService {
             .filter(host -> !responsive.contains(host))
             .distinct()
             .toList();
-    return silent.isEmpty()
-        ? "the group %s exists, and its archive has the state of %s. Delete it before you restore it"
-            .formatted(name, restorable)
-        : "the group %s exists. Don't delete it yet, because %s couldn't confirm that. Start these hosts, and repeat the call"
-            .formatted(name, silent);
+    return Problem.of(Cause.GROUP_EXISTS)
+        .withGroup(name)
+        .withHosts(silent)
+        .withDetail(
+            silent.isEmpty()
+                ? "and its archive has the state of %s. Delete it before you restore it"
+                    .formatted(restorable)
+                : "and %s couldn't confirm its deletion. Don't delete it yet. Start these hosts, and repeat the call"
+                    .formatted(silent));
   }
 
   /**
    * Returns a reason to delay a new group for the locks while a process may still rely on a lock of the deleted group. The new,
    * empty group would grant that lock again.
    */
-  private Optional<String> formerHolds(Metadata metadata) {
+  private Optional<Problem> formerHolds(Metadata metadata) {
     List<GroupRecord> former = metadata.named(GroupNames.LOCKS).toList();
     long now = server.runtime().nanoTime();
     if (!former.equals(formerLocks)) {
@@ -401,7 +475,9 @@ final class AdminService {
     }
     return former.isEmpty() || now - formerLocksSeenAt >= LockMachine.TRUST_MAX.toNanos()
         ? Optional.empty()
-        : Optional.of("it waits for a minute, until the holds of the deleted locks have ended");
+        : Optional.of(
+            Obstacles.inProgress(
+                "it waits for a minute, until the holds of the deleted locks have ended"));
   }
 
   private NewGroups newGroups(Metadata metadata, List<String> responsive) {
@@ -410,10 +486,10 @@ final class AdminService {
         metadata, Metadata.epochOf(status), new Placement(metadata, responsive::contains));
   }
 
-  private String deleteGroup(Metadata metadata, MetadataChange.Builder change, long id) {
+  private List<Problem> deleteGroup(Metadata metadata, MetadataChange.Builder change, long id) {
     GroupRecord group = metadata.groups().get(id);
     if (id == Metadata.GROUP) {
-      throw new IllegalArgumentException("the metadata group can't be deleted");
+      throw Obstacles.invalid("the metadata group can't be deleted");
     } else if (group != null && group.getState() == State.LIVE) {
       change.addGroups(
           group.toBuilder()
@@ -423,18 +499,18 @@ final class AdminService {
     return NO_OBSTACLE;
   }
 
-  private String undeleteGroup(Metadata metadata, MetadataChange.Builder change, long id) {
+  private List<Problem> undeleteGroup(Metadata metadata, MetadataChange.Builder change, long id) {
     GroupRecord group = metadata.groups().get(id);
     if (group == null || group.getState() == State.PURGED) {
-      throw new IllegalStateException("the data of the group is gone. Restore it from an archive");
+      throw Obstacles.invalid("the data of the group is gone. Restore it from an archive");
     } else if (group.getState() == State.LIVE) {
       return NO_OBSTACLE;
     } else if (group.getName().equals(GroupNames.LOCKS)
         && metadata.named(group.getName()).count() > 1) {
-      throw new IllegalStateException(
+      throw Obstacles.invalid(
           "the locks have had another group, whose holds and tokens this one may lack. Restore or create them instead");
     } else if (metadata.named(group.getName()).anyMatch(other -> other.getState() == State.LIVE)) {
-      throw new IllegalStateException(
+      throw Obstacles.invalid(
           "another group has the name "
               + group.getName()
               + ". Delete it first, and repeat this call with the time "
@@ -442,6 +518,7 @@ final class AdminService {
     }
     return newGroups(metadata, List.of())
         .obstacle(group)
+        .map(List::of)
         .orElseGet(() -> {
           // Lists all hosts as possible holders of a replica, because a move may have been
           // under way at the deletion. Each host that still has a replica then opens it.
@@ -455,9 +532,10 @@ final class AdminService {
         });
   }
 
-  private static String releaseName(Metadata metadata, MetadataChange.Builder change, String name) {
+  private static List<Problem> releaseName(
+      Metadata metadata, MetadataChange.Builder change, String name) {
     if (metadata.named(name).noneMatch(group -> group.getState() != State.LIVE)) {
-      throw new IllegalStateException("no deleted group has the name " + name);
+      throw Obstacles.invalid("no deleted group has the name " + name);
     }
     metadata
         .named(name)
@@ -470,7 +548,7 @@ final class AdminService {
    * Forgets the data directories of lost hosts, and stops waiting for them to confirm deletions. If such a host still runs, it
    * registers again.
    */
-  private static String declareLost(
+  private static List<Problem> declareLost(
       Metadata metadata, MetadataChange.Builder change, List<String> names) {
     names.stream()
         .filter(metadata.hosts()::containsKey)
@@ -480,7 +558,7 @@ final class AdminService {
     return NO_OBSTACLE;
   }
 
-  private CompletableFuture<Bytes> onReplica(
+  private CompletableFuture<AdminAnswer> onReplica(
       AdminRequest.Replica replica, Consumer<AdminRequest.Replica> action) {
     return startOnReplica(
         replica,
@@ -490,27 +568,31 @@ final class AdminService {
         });
   }
 
-  /** Runs an administrator's request on a replica. An {@link IllegalStateException} of the action is a reason to repeat the request. */
-  private CompletableFuture<Bytes> startOnReplica(
+  /**
+   * Runs an administrator's request on a replica. An {@link IllegalStateException} of the action is a reason to repeat the
+   * request; a {@link RefusedException} also says that nothing has happened.
+   */
+  private CompletableFuture<AdminAnswer> startOnReplica(
       AdminRequest.Replica replica,
       Function<AdminRequest.Replica, CompletableFuture<Void>> action) {
     if (!replica.getHost().equals(server.name())) {
-      return CompletableFuture.completedFuture(
-          Bytes.utf8("this host is " + server.name() + ", not " + replica.getHost()));
+      return later(Problem.of(Cause.OTHER_HOST_ANSWERS).withHost(replica.getHost()));
     }
     return CompletableFuture.completedFuture(replica)
         .thenComposeAsync(
             request -> {
               long age = server.runtime().nanoTime() - request.getReportedNanos();
               return age < 0 || age > REPORT_AGE_NANOS_MAX
-                  ? CompletableFuture.completedFuture("the request has come too late")
-                  : action.apply(request).thenApply(done -> NO_OBSTACLE);
+                  ? later(Obstacles.inProgress("the request has come too late"))
+                  : action.apply(request).thenApply(done -> AdminAnswer.DONE);
             },
             lane)
-        .exceptionallyCompose(failure ->
-            Failures.unwrap(failure) instanceof IllegalStateException obstacle
-                ? CompletableFuture.completedFuture(String.valueOf(obstacle.getMessage()))
-                : CompletableFuture.failedFuture(failure))
-        .thenApply(Bytes::utf8);
+        .exceptionally(failure ->
+            switch (Failures.unwrap(failure)) {
+              case RefusedException refusal -> new AdminAnswer(refusal.problems(), false, false);
+              case IllegalStateException obstacle ->
+                  AdminAnswer.unconfirmed(own(Cause.UNCONFIRMED).withDetail(describe(obstacle)));
+              case Throwable other -> answerTo(other);
+            });
   }
 }

@@ -156,7 +156,7 @@ final class Archives {
       }
     }
     throw new IllegalStateException(
-        "the archive of %s is incomplete at this moment. Choose another moment, or check the group's archivers. Nothing was changed"
+        "the archive of %s is incomplete at this moment. Choose another moment, or check the group's archivers"
             .formatted(name));
   }
 
@@ -172,7 +172,7 @@ final class Archives {
       var _ = read(name, () -> reader.lastIndex(millis, span)); // Throws.
     } else if (isEarly) {
       throw new IllegalStateException(
-          "the archive of %s doesn't reach back that far: its timeline %s can be restored from %s. Nothing was changed"
+          "the archive of %s doesn't reach back that far: its timeline %s can be restored from %s"
               .formatted(
                   name, reader.id(), Instant.ofEpochMilli(snapshots.get(0).last().timeMillis())));
     }

@@ -119,8 +119,7 @@ final class ClientService implements ClientHandler, LocalServer {
 
   private CompletableFuture<Outcome<Bytes>> dispatch(Request request, boolean isAdministrator) {
     return switch (request.kind()) {
-      case ADMINISTER ->
-          admin.execute(request.body(), isAdministrator).thenApply(ClientService::answer);
+      case ADMINISTER -> admin.execute(request.body(), isAdministrator);
       case LOCATE ->
           CompletableFuture.completedFuture(
               answer(Bytes.utf8(String.join("\n", server.metadataForClients().endpoints()))));

@@ -7,6 +7,8 @@ import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.divergence.DivergenceCheck;
 import io.balsa.raft.server.divergence.Finding;
+import io.balsa.raft.server.problem.RefusedException;
+import io.balsa.raft.server.rpc.Obstacles;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.List;
@@ -42,12 +44,15 @@ record DivergedReplicas(ServerContext server, Replicas replicas) {
     Optional<Finding> finding = server.checks().of(group).flatMap(DivergenceCheck::finding);
     Replica replica = replicas.get(group);
     if (finding.isEmpty() || replica == null || replicas.tasks.isBusy(group)) {
-      throw new IllegalStateException("it runs no diverged replica of g" + group);
+      throw new RefusedException(
+          Obstacles.inProgress(server.name() + " runs no such diverged replica"));
     }
     List<Long> earlier = replicas.files.superseded.timesOf(replica.id());
     if (DirectoryRepair.refusal(earlier, server.runtime().currentTimeMillis()).isPresent()) {
-      throw new IllegalStateException(
-          "its replica was replaced twice within ten minutes. Correct the code, and wait");
+      throw Obstacles.invalid(
+          "the replica on "
+              + server.name()
+              + " was replaced twice within ten minutes. Correct the code, and wait");
     }
     NodeStatus status = replica.status();
     if (isNeededForQuorum(status.membership(), status.self())

@@ -20,6 +20,7 @@ import io.balsa.raft.server.events.EventFeed;
 import io.balsa.raft.server.locks.JobLeaseMachine;
 import io.balsa.raft.server.locks.LockMachine;
 import io.balsa.raft.server.metadata.MetadataMachine;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.rpc.Failures;
 import io.balsa.raft.server.rpc.LocalServer;
 import io.balsa.raft.server.settings.ServerSettings;
@@ -105,6 +106,7 @@ public final class Host implements AutoCloseable {
     LogStore log = startup.add(settings.logStores().apply(directory.log()));
     SnapshotStore snapshots =
         startup.add(FileSnapshotStore.on(settings.disk(), directory.snapshots()));
+    directory.requireOwnLog(log);
     directory.requireLogOfReplicas(log, snapshots);
     HostTransport peers =
         new HostTransport(
@@ -192,7 +194,7 @@ public final class Host implements AutoCloseable {
     return context.addresses().isConfined();
   }
 
-  public Optional<String> whyNotReady() {
+  public Optional<Problem> whyNotReady() {
     return health.whyNotReady();
   }
 

@@ -1,6 +1,6 @@
 package io.balsa.raft.server.host;
 
-import static io.balsa.raft.server.metadata.SettingNames.REFILL_SETTING;
+import static io.balsa.raft.server.problem.Cause.REFILL_SETTING;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.lifecycle.DirectoryLocation;
@@ -10,10 +10,14 @@ import io.balsa.raft.lifecycle.QuorumProbe;
 import io.balsa.raft.lifecycle.VersionStamp;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.former.FormerFolders;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.settings.ServerSettings;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
@@ -56,7 +60,8 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
       disk.createDirectories(root);
       lock =
           disk.lock(root.resolve("lock"))
-              .orElseThrow(() -> new StorageException(root + " is in use by another server"));
+              .orElseThrow(
+                  () -> failure(Problem.of(Cause.DIRECTORY_IN_USE).withDetail(root.toString())));
     } catch (IOException e) {
       throw unusable(e);
     }
@@ -137,7 +142,7 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
       settings.seeds().forEach(transport::setEndpoint);
       transport.start(probe);
       if (!runtime.awaitQuietly(probe.confirmed(), settings.timeout())) {
-        throw new IOException(
+        throw new NoQuorumException(
             "no leader of "
                 + probe.unconfirmed().stream().map(id -> groups.get(id.value())).toList()
                 + " has confirmed a quorum without this host");
@@ -150,6 +155,18 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
     repair.clear(log(), List.of(snapshots(), states()), ReplicaFiles.mayHaveOnlyCopy(disk, root));
     new FormerFolders(disk, root).keepUnfinished(runtime.currentTimeMillis());
     ReplicaFiles.deleteMarks(disk, root);
+  }
+
+  /** Fails if the log belongs to another host, whose votes it may contain. */
+  void requireOwnLog(LogStore store) {
+    NodeId owner = DirectoryLocation.ownerOf(store).orElse(settings.self());
+    if (!owner.equals(settings.self())) {
+      Problem problem =
+          Problem.of(Cause.DIRECTORY_OF_OTHER_HOST)
+              .withHost(owner.value())
+              .withDetail(settings.self().value());
+      throw problem.attachTo(new InvalidConfigException(problem.toString()));
+    }
   }
 
   /**
@@ -170,8 +187,7 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
         String problem = log() + " is empty, although the directory has replicas";
         throw settings.config().refillEmptyDirectory()
             ? new DataCorruptionException(problem)
-            : new StorageException(
-                problem + ". Mount its volume. If the log is lost, restart with " + REFILL_SETTING);
+            : failure(Problem.of(Cause.LOG_MISSING).withDetail(log().toString()));
       }
     } catch (IOException e) {
       throw unusable(e);
@@ -210,13 +226,32 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
                 + root.resolve("repair")
                 + "."
             : "";
-    return new DataCorruptionException(
+    String text =
         ("%s is damaged (%s), and can't be repaired: %s. Start this host again when the others run.%s To give up its data,"
                 + " start it with an empty directory and "
                 + REFILL_SETTING
                 + "; RaftAdmin.status then tells whether a group needs a recovery")
-            .formatted(root, damage, reason.getMessage(), withdrawal),
-        reason);
+            .formatted(root, damage, reason.getMessage(), withdrawal);
+    Cause cause =
+        reason instanceof NoQuorumException ? Cause.REPAIR_NEEDS_QUORUM : Cause.REPAIR_REFUSED;
+    return Problem.of(cause)
+        .withHost(settings.self().value())
+        .withDetail(text)
+        .attachTo(new DataCorruptionException(text, reason));
+  }
+
+  private static final class NoQuorumException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    NoQuorumException(String message) {
+      super(message);
+    }
+  }
+
+  private StorageException failure(Problem problem) {
+    return problem
+        .withHost(settings.self().value())
+        .attachTo(new StorageException(problem.toString()));
   }
 
   private StorageException unusable(IOException cause) {

@@ -9,6 +9,10 @@ import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.OutcomeUnknownException;
+import io.balsa.raft.server.problem.Problem;
+import io.balsa.raft.server.problem.RefusedException;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
@@ -79,9 +83,10 @@ public final class Imports {
     if (reserved.filter(group -> Metadata.hasEverSettled(group)).isEmpty()
         && finalized.isPresent()
         && finalized.getAsInt() < ownVersion(name).orElse(0)) {
-      throw new IllegalStateException(
-          "%sfinalize the upgrade before you import %s. Nothing was changed"
-              .formatted(reserved.isPresent() ? "delete the waiting group, and " : "", name));
+      throw new RefusedException(
+          Problem.of(Cause.UPGRADE_UNFINALIZED)
+              .withGroup(name)
+              .withDetail(reserved.isPresent() ? "delete the waiting group, and " : ""));
     }
   }
 
@@ -103,14 +108,29 @@ public final class Imports {
    */
   public boolean run(GroupRecord group, Function<Path, StateMachine<Bytes>> source) {
     if (!group.getImporter().equals(server.name())) {
-      throw new IllegalStateException(
-          "the group %s exists, %s. To replace it, delete it first. Nothing was changed"
-              .formatted(
-                  group.getName(),
-                  group.getImporter().isEmpty()
-                      ? "and wasn't imported"
-                      : "for the data of " + group.getImporter()));
-    } else if (!ifWaiting(group, () -> CompletableFuture.completedFuture(true))) {
+      throw new RefusedException(
+          Problem.of(Cause.GROUP_EXISTS)
+              .withGroup(group.getName())
+              .withDetail(
+                  (group.getImporter().isEmpty()
+                          ? "and wasn't imported"
+                          : "for the data of " + group.getImporter())
+                      + ". To replace it, delete it first"));
+    }
+    try {
+      return runReserved(group, source);
+    } catch (RefusedException e) {
+      throw new OutcomeUnknownException(e.problems()); // The name is reserved by now.
+    }
+  }
+
+  private static OutcomeUnknownException failed(GroupRecord group, String why) {
+    return new OutcomeUnknownException(
+        Problem.of(Cause.IMPORT_FAILED).withGroup(group.getName()).withDetail(why));
+  }
+
+  private boolean runReserved(GroupRecord group, Function<Path, StateMachine<Bytes>> source) {
+    if (!ifWaiting(group, () -> CompletableFuture.completedFuture(true))) {
       return false;
     }
     requireFinalized(group.getName());
@@ -172,12 +192,12 @@ public final class Imports {
   private boolean isReserved(GroupRecord reserved) {
     GroupRecord group = server.metadata().state().requireLive(reserved.getName());
     if (group.getId() != reserved.getId()) {
-      throw new IllegalStateException(
-          group.getName() + " was deleted meanwhile. Nothing was imported");
+      throw failed(group, group.getName() + " was deleted meanwhile. Nothing was imported");
     } else if (Metadata.hasEverSettled(group) || group.getEpoch() > 0) {
       return false;
     } else if (replicas.initialMembership(group).voters().isEmpty()) {
-      throw new IllegalStateException(
+      throw failed(
+          group,
           "this host has lost its replica since the import of %s began. If the group has no leader, delete it, and import it again"
               .formatted(group.getName()));
     }
@@ -187,13 +207,14 @@ public final class Imports {
   private Replica requireRunning(GroupRecord group) {
     Replica replica = replicas.get(group.getId());
     if (replica == null || !replica.isRunning()) {
-      throw new IllegalStateException(
+      throw failed(
+          group,
           "this host can't run "
               + group.getName()
               + replicas
                   .failureOf(group.getId())
                   .map(failure -> ": " + failure + ". Delete the group, and import it again")
-                  .orElse(" at present. Repeat the call"));
+                  .orElse(" at present"));
     }
     return replica;
   }
@@ -239,8 +260,7 @@ public final class Imports {
         .runtime()
         .join(CompletableFuture.anyOf(result, stopped).handle((value, failure) -> true));
     if (!result.isDone()) {
-      throw new IllegalStateException(
-          "not finished: the server has stopped. Repeat the call after its next start");
+      throw new OutcomeUnknownException(Problem.of(Cause.SERVER_STOPPED).withHost(server.name()));
     }
     try {
       return result.join();

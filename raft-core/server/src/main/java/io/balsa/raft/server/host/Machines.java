@@ -3,6 +3,8 @@ package io.balsa.raft.server.host;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.rpc.Failures;
 import io.balsa.raft.server.settings.ServerSettings;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
@@ -93,12 +95,15 @@ final class Machines {
   }
 
   /** Returns why a declared state machine can't be opened, if its group has never existed. The host then isn't ready. Thread-safe. */
-  Optional<String> whyNotReady(Metadata metadata) {
+  Optional<Problem> whyNotReady(Metadata metadata) {
     return declared.entrySet().stream()
         .filter(each ->
             !each.getValue().getFailure().isEmpty()
                 && metadata.named(each.getKey()).findAny().isEmpty())
-        .map(each -> each.getValue().getFailure())
+        .map(each ->
+            Problem.of(Cause.MACHINE_FAILED)
+                .withGroup(each.getKey())
+                .withDetail(each.getValue().getFailure()))
         .findFirst();
   }
 

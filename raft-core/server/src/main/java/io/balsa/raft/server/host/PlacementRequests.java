@@ -3,6 +3,10 @@ package io.balsa.raft.server.host;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.Placement;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
+import io.balsa.raft.server.problem.RefusedException;
+import io.balsa.raft.server.rpc.Obstacles;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
@@ -22,7 +26,7 @@ record PlacementRequests(ServerContext server, Metadata metadata, MetadataChange
       if (other.getEndpoint().equals(host.getEndpoint())
           && !other.getName().equals(host.getName())
           && !other.getLeaving()) {
-        throw new IllegalArgumentException(
+        throw Obstacles.invalid(
             other.getName()
                 + " already has the endpoint "
                 + host.getEndpoint()
@@ -40,10 +44,7 @@ record PlacementRequests(ServerContext server, Metadata metadata, MetadataChange
     change.addHosts(metadata.host(name).toBuilder().setLeaving(true));
     Placement placement = new Placement(changed(), host -> true);
     if (metadata.live().stream().anyMatch(group -> placement.repaired(group).contains(name))) {
-      throw new IllegalStateException(
-          "no host can take the replicas of "
-              + name
-              + ". Call replaceHost, or lower the number of replicas");
+      throw new RefusedException(Problem.of(Cause.NO_SUCCESSOR).withHost(name));
     }
   }
 
@@ -52,8 +53,7 @@ record PlacementRequests(ServerContext server, Metadata metadata, MetadataChange
     String name = request.getHost().getName();
     boolean isHost = !metadata.host(name).getLeaving();
     if (name.equals(former.getName()) || (isHost && !former.getLeaving())) {
-      throw new IllegalStateException(
-          name + " is no new host. Call addHost or removeHost instead. Nothing was changed");
+      throw Obstacles.invalid(name + " is no new host. Call addHost or removeHost instead");
     } else if (!isHost) {
       change.addHosts(requireHost(former.getName()).toBuilder().setLeaving(true));
     }
@@ -81,9 +81,8 @@ record PlacementRequests(ServerContext server, Metadata metadata, MetadataChange
             .filter(host -> !metadata.host(host).getDrained() && !metadata.host(host).getLeaving())
             .toList();
     if (!leader.isEmpty() && !eligible.contains(leader)) {
-      throw new IllegalStateException(
-          "%s %s. Choose one of %s. Nothing was changed"
-              .formatted(leader, whyIneligible(leader, group), eligible));
+      throw Obstacles.invalid(
+          "%s %s. Choose one of %s".formatted(leader, whyIneligible(leader, group), eligible));
     }
     change.addGroups(group.toBuilder().setPinnedLeader(leader));
   }
@@ -113,14 +112,14 @@ record PlacementRequests(ServerContext server, Metadata metadata, MetadataChange
 
   private HostRecord requireHost(String name) {
     if (!metadata.hosts().containsKey(name)) {
-      throw new IllegalStateException(name + " isn't a host of the cluster. Nothing was changed");
+      throw new RefusedException(Problem.of(Cause.NO_SUCH_HOST).withHost(name));
     }
     return metadata.host(name);
   }
 
   private void requireFreeHosts() {
     if (!server.settings().wantedHosts().isEmpty()) {
-      throw new IllegalStateException(
+      throw Obstacles.invalid(
           "the configuration determines the hosts of this cluster; see RaftServer.Builder.hosts");
     }
   }

@@ -8,6 +8,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
 import io.balsa.raft.server.metadata.GroupTags;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.rpc.Failures;
 import io.balsa.raft.server.rpc.Protobuf;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
@@ -205,6 +206,7 @@ record Replica(
                               + status.self()
                               + ", start it with an empty directory")
                       .orElse(""))
+              .setProblemCause(Cause.HISTORY_CONFLICTS.name())
               .setEpoch(epoch())
               .setTerm(status.term())
               .setVotingTerm(status.lastForVoting().term())

@@ -2,6 +2,7 @@ package io.balsa.raft.server.host;
 
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.retry.Backoff;
+import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.Map;
@@ -27,6 +28,7 @@ final class ReplicaFailures {
   private enum Kind {
     DAMAGE,
     NO_COPY,
+    RESTORE,
     OTHER
   }
 
@@ -45,6 +47,11 @@ final class ReplicaFailures {
   /** Records a failure that stays until it is {@linkplain #clear cleared}. */
   void addLasting(long group, String reason) {
     byGroup.put(group, new Failure(reason, Kind.OTHER));
+  }
+
+  /** Like {@link #addLasting}, for a restore from the archive. */
+  void addFailedRestore(long group, String reason) {
+    byGroup.put(group, new Failure(reason, Kind.RESTORE));
   }
 
   /** Like {@link #addLasting}, for damaged files. {@link ReplicaRepairs} then replaces the replica. */
@@ -94,6 +101,13 @@ final class ReplicaFailures {
 
   Optional<String> reasonOf(long group) {
     return Optional.ofNullable(byGroup.get(group)).map(Failure::reason);
+  }
+
+  Cause causeOf(long group) {
+    if (isDamaged(group)) {
+      return Cause.REPLICA_DAMAGED;
+    }
+    return has(group, Kind.RESTORE) ? Cause.RESTORE_FAILED : Cause.REPLICA_STOPPED;
   }
 
   boolean isDamaged(long group) {

@@ -4,6 +4,8 @@ import io.balsa.raft.server.divergence.DivergenceCheck;
 import io.balsa.raft.server.divergence.Finding;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.Stops;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import java.time.Duration;
@@ -49,19 +51,25 @@ final class ReplicaHealth {
   }
 
   /** Returns why this host isn't ready, or empty if it is. {@code RaftServer.whyNotReady} documents the rules. */
-  Optional<String> whyNotReady() {
+  Optional<Problem> whyNotReady() {
+    return firstProblem().map(problem -> problem.withHost(server.name()));
+  }
+
+  private Optional<Problem> firstProblem() {
     Metadata metadata = server.metadata().state();
     HostRecord own = metadata.host(server.name());
     if (replicas.failures.contains(Metadata.GROUP)) {
-      return Optional.of("its replica of " + Metadata.NAME + " is damaged");
-    } else if (server.transport().abstentions().isSplitOff()) {
-      return Optional.of("other hosts have another history; see RaftAdmin.status");
-    } else if (own.getDirectory() != server.host().identity().directory()) {
       return Optional.of(
-          "it hasn't joined a cluster; see RaftAdmin.bootstrap and addHost, or, after a loss of data, refillEmptyDirectory");
+          Problem.of(Cause.REPLICA_DAMAGED).withGroup(Metadata.NAME).withDetail("it is damaged"));
+    } else if (server.transport().abstentions().isSplitOff()) {
+      return Optional.of(Problem.of(Cause.HOST_SPLIT_OFF));
+    } else if (own.getDirectory() != server.host().identity().directory()) {
+      return Optional.of(Problem.of(Cause.HOST_NOT_JOINED));
     } else if (!own.getEndpoint().equals(server.settings().endpoint())) {
       return Optional.of(
-          "the cluster looks for it at " + own.getEndpoint() + "; see RaftAdmin.status");
+          Problem.of(Cause.ENDPOINT_DIFFERS)
+              .withEndpoint(server.settings().endpoint())
+              .withDetail(own.getEndpoint()));
     }
     return unhealthy(metadata)
         .filter(group ->
@@ -78,18 +86,18 @@ final class ReplicaHealth {
    * Returns why this host is out of touch with the leader of the metadata group, if it is. This also applies to a mere learner of
    * that group.
    */
-  private Optional<String> whyCutOff() {
+  private Optional<Problem> whyCutOff() {
     Replica metadata = replicas.get(Metadata.GROUP);
     return metadata != null && metadata.hasCaughtUp() && metadata.hasLeader()
         ? Optional.empty()
-        : Optional.of("it hears no leader of " + Metadata.NAME + ", or hasn't caught up");
+        : Optional.of(Problem.of(Cause.REPLICA_NOT_SERVING).withGroup(Metadata.NAME));
   }
 
   /** Returns the groups whose replicas on this host have stopped, lack a leader or haven't caught up, with the reasons. */
   SortedMap<String, String> unhealthyGroups() {
     SortedMap<String, String> problems = new TreeMap<>();
     unhealthy(server.metadata().state())
-        .forEach(group -> problems.put(group.getName(), describe(group)));
+        .forEach(group -> problems.put(group.getName(), describe(group).toString()));
     return problems;
   }
 
@@ -99,7 +107,7 @@ final class ReplicaHealth {
             isNeededBy(group) && (!replicas.isReady(group) || disagreement(group).isPresent()));
   }
 
-  private Optional<String> disagreement(GroupRecord group) {
+  private Optional<Problem> disagreement(GroupRecord group) {
     DivergenceCheck check = server.checks().of(group.getId()).orElse(null);
     if (check == null) {
       return Optional.empty();
@@ -107,10 +115,10 @@ final class ReplicaHealth {
     return Stream.of(check.finding().map(Finding::text).orElse(""), check.loss())
         .filter(text -> !text.isEmpty())
         .findFirst()
-        .map(text -> " has diverged: " + text)
+        .map(text -> Problem.of(Cause.REPLICA_DIVERGED).withDetail(text))
         .or(() ->
-            Optional.of(" hasn't been compared with the others yet")
-                .filter(text -> check.isPending() && replicas.isReady(group)));
+            Optional.of(Problem.of(Cause.REPLICA_UNCOMPARED))
+                .filter(problem -> check.isPending() && replicas.isReady(group)));
   }
 
   /**
@@ -132,14 +140,14 @@ final class ReplicaHealth {
             && replica.status().committedMembership().isVoter(server.settings().self()));
   }
 
-  private String describe(GroupRecord group) {
-    return "its replica of "
-        + group.getName()
-        + replicas
-            .failureOf(group.getId())
-            .map(failure -> " has stopped: " + failure)
-            .or(() -> disagreement(group))
-            .orElse(" has no leader, or hasn't caught up");
+  private Problem describe(GroupRecord group) {
+    return replicas
+        .failureOf(group.getId())
+        .map(failure -> Problem.of(replicas.failures.causeOf(group.getId())).withDetail(failure))
+        .or(() -> disagreement(group))
+        .orElse(Problem.of(Cause.REPLICA_NOT_SERVING))
+        .withGroup(group.getName())
+        .withHost(server.name());
   }
 
   private boolean holdsHostBack(GroupRecord group) {

@@ -4,6 +4,7 @@ import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.lifecycle.QuorumProbe;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.List;
 import java.util.Map;
@@ -75,12 +76,16 @@ final class ReplicaRepairs {
             ? "It is repaired once its group has a quorum without it"
             : refusals.get(report.getGroup());
     if (advice != null && !report.getFailure().isEmpty()) {
-      report.setFailure(report.getFailure() + ". " + advice);
+      Cause cause =
+          refusals.containsKey(report.getGroup()) ? Cause.DISK_FAILING : Cause.REPLICA_DAMAGED;
+      report.setFailure(report.getFailure() + ". " + advice).setFailureCause(cause.name());
     } else if (server.transport().abstentions().contains(report.getGroup())
         && report.getProblem().isEmpty()) {
-      report.setProblem(
-          server.name()
-              + " was rolled back, and doesn't vote until it has caught up. Start the other voters. If they can't elect a leader, restart it; acknowledged commands may then be lost");
+      report
+          .setProblemCause(Cause.ROLLED_BACK.name())
+          .setProblem(
+              server.name()
+                  + " was rolled back, and doesn't vote until it has caught up. Start the other voters. If they can't elect a leader, restart it; acknowledged commands may then be lost");
     }
   }
 

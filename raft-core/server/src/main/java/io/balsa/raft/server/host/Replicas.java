@@ -23,6 +23,8 @@ import io.balsa.raft.server.host.ReplicaTasks.Kind;
 import io.balsa.raft.server.metadata.GroupTags;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.NewGroups;
+import io.balsa.raft.server.problem.RefusedException;
+import io.balsa.raft.server.rpc.Obstacles;
 import io.balsa.raft.server.rpc.Protobuf;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.session.SessionResult;
@@ -378,6 +380,8 @@ final class Replicas {
       } else if (DataCorruptionException.findIn(e).isPresent()
           && !files.deleted.containsKey(group)) {
         failures.addDamage(group, failure);
+      } else if (action.equals("restore")) {
+        failures.addFailedRestore(group, failure);
       } else {
         failures.addLasting(group, failure);
       }
@@ -729,24 +733,26 @@ final class Replicas {
         || tasks.isBusy(group)
         || replica.isBlank()
         || replica.epoch() != epoch) {
-      throw new IllegalStateException(
-          server.name() + " has no running replica of g" + group + " in epoch " + epoch);
+      throw notYet(server.name() + " has no running replica of g" + group + " in epoch " + epoch);
     }
     requireNoRecentLeader(replica);
     Optional<Stall> stall = replica.status().stall();
     if (stall.isPresent()) { // It might never stop.
-      throw new IllegalStateException(
+      throw notYet(
           "the replica of g" + group + " on " + server.name() + " is stalled: " + stall.get());
     }
     return replica;
+  }
+
+  private RefusedException notYet(String why) {
+    return new RefusedException(Obstacles.inProgress(why).withHost(server.name()));
   }
 
   private void requireNoRecentLeader(Replica replica) {
     long silence = server.runtime().nanoTime() - replica.leaderSeenAt().get();
     if (replica.status().leader().isPresent()
         || silence < server.electionTimeouts(LEADERLESS_ELECTIONS).toNanos()) {
-      throw new IllegalStateException(
-          server.name() + " has recently started, or heard a leader of " + replica.id());
+      throw notYet(server.name() + " has recently started, or heard a leader of " + replica.id());
     }
   }
 

@@ -3,6 +3,9 @@ package io.balsa.raft.server.metadata;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
+import io.balsa.raft.server.problem.RefusedException;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
@@ -196,13 +199,12 @@ public record Metadata(
         .toList();
   }
 
-  /** @throws IllegalStateException if no live group has this name */
+  /** @throws RefusedException if no live group has this name */
   public GroupRecord requireLive(String name) {
     return named(name)
         .filter(group -> group.getState() == State.LIVE)
         .findAny()
-        .orElseThrow(
-            () -> new IllegalStateException("there is no group " + name + ". Nothing was changed"));
+        .orElseThrow(() -> new RefusedException(Problem.of(Cause.NO_SUCH_GROUP).withGroup(name)));
   }
 
   /** Returns the group's assigned hosts that store its data, and so can lead it. */

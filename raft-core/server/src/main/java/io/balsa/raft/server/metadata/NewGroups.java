@@ -5,6 +5,8 @@ import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.rpc.Protobuf;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupTag;
@@ -32,12 +34,12 @@ public final class NewGroups {
   }
 
   /** Returns why a new group can't take this name now. */
-  public Optional<String> obstacle(String name) {
+  public Optional<Problem> obstacle(String name) {
     return obstacle(GroupRecord.newBuilder().setName(name).build());
   }
 
   /** Returns why this group can't take its name now. */
-  public Optional<String> obstacle(GroupRecord group) {
+  public Optional<Problem> obstacle(GroupRecord group) {
     String name = group.getName();
     SortedSet<String> holders = new TreeSet<>();
     SortedSet<String> unconfirmed = new TreeSet<>();
@@ -48,20 +50,17 @@ public final class NewGroups {
       }
     }
     if (!holders.isEmpty()) {
-      return Optional.of(
-          "%s haven't confirmed that the former group %s has stopped. Start them, or name them as lost in recover"
-              .formatted(holders, name));
+      return Optional.of(Problem.of(Cause.NAME_HELD).withHosts(holders).withGroup(name));
     } else if (!unconfirmed.isEmpty()) {
       return Optional.of(
-          "former directories of %s may still serve the deleted group %s. Make sure that they never run again, and call releaseName"
-              .formatted(unconfirmed, name));
+          Problem.of(Cause.NAME_NOT_RELEASED).withHosts(unconfirmed).withGroup(name));
     }
     // After a recovery of the metadata, waits until all hosts have reported their groups. The
     // recovery may have lost a group of this name that a host still runs.
     return metadata.hosts().values().stream()
         .filter(host -> host.getDirectory() != NO_DIRECTORY && host.getEpoch() < epoch)
         .findAny()
-        .map(host -> host.getName() + " hasn't reported its groups since the last recovery");
+        .map(host -> Problem.of(Cause.GROUPS_UNREPORTED).withHost(host.getName()));
   }
 
   /**

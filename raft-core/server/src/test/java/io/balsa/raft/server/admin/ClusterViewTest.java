@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.rpc.Protobuf;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
@@ -53,7 +55,10 @@ final class ClusterViewTest {
     assertThat(new Recovery(view, Set.of("n2")).next(GROUP, "x"))
         .isEqualTo(
             new Recovery.Wait(
-                "two processes answer as n1, and the one at new may have newer data of x. Stop the one at old"));
+                Problem.of(Cause.STALE_DUPLICATE)
+                    .withHost("n1")
+                    .withEndpoint("old")
+                    .withDetail("the one at new may have newer data of x")));
   }
 
   @Test
@@ -95,7 +100,8 @@ final class ClusterViewTest {
 
     assertThat(new Recovery(view, Set.of("n2")).next(GROUP, "x"))
         .isInstanceOfSatisfying(
-            Recovery.Wait.class, wait -> assertThat(wait.reason()).endsWith("Stop the one at a"));
+            Recovery.Wait.class,
+            wait -> assertThat(wait.reason().toString()).endsWith("Stop the one at a"));
   }
 
   @Test
@@ -151,7 +157,8 @@ final class ClusterViewTest {
 
     assertThat(new Recovery(view, Set.of()).next(GROUP, "x"))
         .isInstanceOfSatisfying(
-            Recovery.Wait.class, wait -> assertThat(wait.reason()).endsWith("Stop the one at old"));
+            Recovery.Wait.class,
+            wait -> assertThat(wait.reason().toString()).endsWith("Stop the one at old"));
   }
 
   @Test
@@ -191,7 +198,7 @@ final class ClusterViewTest {
             .addReplicas(atB)
             .setConfined(true)
             .build());
-    return ((Recovery.Wait) new Recovery(view, Set.of("n2")).next(GROUP, "x")).reason();
+    return ((Recovery.Wait) new Recovery(view, Set.of("n2")).next(GROUP, "x")).reason().toString();
   }
 
   private static ReplicaReport.Builder withLog(long group, long lastIndex) {

@@ -134,7 +134,8 @@ final class Advice {
       operator.attempt("lower the replicas", admin -> admin.setReplicas(1));
     }
     boolean isNewInstallation = text.contains("call bootstrap");
-    if ((isNewInstallation || text.contains("call recover")) && startAllWithTheirData()) {
+    if ((isNewInstallation || text.contains("call recover") || text.contains("has no leader"))
+        && startAllWithTheirData()) {
       if (isNewInstallation) {
         reinstall();
       } else if (site.excuses.explainsLostMajority()) {

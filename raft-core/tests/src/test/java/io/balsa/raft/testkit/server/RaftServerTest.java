@@ -371,7 +371,8 @@ final class RaftServerTest {
     assertThatThrownBy(() -> servers.admin().recover(List.of("n2")))
         .hasMessageContaining("n3 doesn't answer");
     assertThat(servers.admin().status().toString())
-        .contains("a has no leader. [n2] have lost their data");
+        .contains("a has no leader")
+        .doesNotContain("call recover");
 
     assertThat(servers.admin().recover(List.of("n2", "n3")))
         .containsAll(Servers.GROUPS)

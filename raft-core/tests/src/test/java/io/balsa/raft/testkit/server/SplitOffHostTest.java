@@ -19,8 +19,9 @@ import org.junit.jupiter.api.Test;
 final class SplitOffHostTest {
   private static final String READY = "ready";
   private static final String LEADERLESS =
-      "its replica of balsa.metadata has no leader, or hasn't caught up";
-  private static final String SPLIT_OFF = "other hosts have another history; see RaftAdmin.status";
+      "the replica of balsa.metadata on n1 has no leader, or hasn't caught up";
+  private static final String SPLIT_OFF =
+      "other hosts have another history than n1; see RaftAdmin.status";
 
   private final World world = new World(1);
   private final Servers servers = new Servers(world);
