@@ -26,7 +26,7 @@ import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.testkit.cluster.MemoryObjects;
+import io.balsa.raft.testkit.fleet.MemoryObjects;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

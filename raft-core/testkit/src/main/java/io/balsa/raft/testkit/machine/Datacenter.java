@@ -23,32 +23,49 @@ public class Datacenter {
   public final Duration sessionTtl;
 
   public Datacenter(World world) {
+    this(world, world.random("datacenter"));
+  }
+
+  protected Datacenter(World world, SimNetwork.Quality links, RaftConfig config) {
+    this(world, world.random("datacenter"), links, config);
+  }
+
+  private Datacenter(World world, SplittableRandom random) {
+    this(world, random, drawLinks(world), drawConfig(world, random));
+  }
+
+  private Datacenter(
+      World world, SplittableRandom random, SimNetwork.Quality links, RaftConfig config) {
     this.world = world;
-    random = world.random("datacenter");
-    SimNetwork.Quality drawn = SimNetwork.Quality.random(world, World.MILLI);
-    network =
-        new SimNetwork(
-            world,
-            new SimNetwork.Quality(
-                drawn.delayNanos(),
-                drawn.reorders(),
-                drawn.drop() / 4,
-                drawn.duplicate(),
-                drawn.longDelay() / 4,
-                drawn.longDelayNanos()));
+    this.random = random;
+    this.config = config;
+    network = new SimNetwork(world, links);
     retention = Duration.ofSeconds(world.isEnabled("short-retention", 0.5) ? 5 : 3_600);
     sessionTtl = Duration.ofSeconds(world.isEnabled("short-sessions", 0.3) ? 3 : 60);
     keepsFewEvents = world.isEnabled("few-events", 0.3);
-    config =
-        RaftConfig.builder()
-            .electionTimeout(Duration.ofNanos(ELECTION_NANOS))
-            .heartbeatInterval(Duration.ofNanos(ELECTION_NANOS / 5))
-            .proposalTimeout(Duration.ofSeconds(3))
-            .readTimeout(Duration.ofSeconds(3))
-            .quiesceAfter(Duration.ofSeconds(world.isEnabled("quiescence", 0.75) ? 2 : 3_600))
-            .snapshotEveryEntries(world.isEnabled("snapshots", 0.5) ? 15 : 10_000)
-            .keepEntries(random.nextInt(6))
-            .build();
+  }
+
+  private static SimNetwork.Quality drawLinks(World world) {
+    SimNetwork.Quality drawn = SimNetwork.Quality.random(world, World.MILLI);
+    return new SimNetwork.Quality(
+        drawn.delayNanos(),
+        drawn.reorders(),
+        drawn.drop() / 4,
+        drawn.duplicate(),
+        drawn.longDelay() / 4,
+        drawn.longDelayNanos());
+  }
+
+  private static RaftConfig drawConfig(World world, SplittableRandom random) {
+    return RaftConfig.builder()
+        .electionTimeout(Duration.ofNanos(ELECTION_NANOS))
+        .heartbeatInterval(Duration.ofNanos(ELECTION_NANOS / 5))
+        .proposalTimeout(Duration.ofSeconds(3))
+        .readTimeout(Duration.ofSeconds(3))
+        .quiesceAfter(Duration.ofSeconds(world.isEnabled("quiescence", 0.75) ? 2 : 3_600))
+        .snapshotEveryEntries(world.isEnabled("snapshots", 0.5) ? 15 : 10_000)
+        .keepEntries(random.nextInt(6))
+        .build();
   }
 
   public boolean oneIn(int count) {

@@ -1,0 +1,57 @@
+package io.balsa.raft.testkit.fleet;
+
+import io.balsa.raft.testkit.disk.MemoryDisk;
+import io.balsa.raft.testkit.world.SimDisk;
+import io.balsa.raft.testkit.world.World;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+
+/** A data directory, which the operator can move between hosts. */
+final class Directory {
+  static final Path ROOT = Path.of("/data");
+
+  final SimDisk disk;
+
+  /** The last replica of each group that has run here. */
+  final Map<Long, ChainMachine> replicas = new HashMap<>();
+
+  /** The name of the first host that has started with this directory, or "". */
+  String owner = "";
+
+  long cluster;
+
+  /** Whether a bit in this directory was ever flipped. */
+  boolean wasDamaged;
+
+  Directory(World world, String label) {
+    disk = new SimDisk(world, label);
+  }
+
+  /** Creates a directory with a copy of these files. */
+  Directory(World world, String label, MemoryDisk files) {
+    this(world, label);
+    disk.restore(files);
+  }
+
+  /** Returns whether there are files under this name, such as the damaged files that a repair has set aside. */
+  boolean has(String name) {
+    return disk.files().files().stream().anyMatch(file -> file.startsWith(ROOT.resolve(name)));
+  }
+
+  /** Returns the name under which the next repair would keep the log permanently. */
+  String nextKeptLog() {
+    int number = 1;
+    while (has("log.kept-" + number)) {
+      number++;
+    }
+    return "log.kept-" + number;
+  }
+
+  Directory copy(World world) {
+    Directory copy = new Directory(world, "copy", disk.copy());
+    copy.owner = owner;
+    copy.wasDamaged = wasDamaged;
+    return copy;
+  }
+}
