@@ -23,6 +23,7 @@ import io.balsa.raft.spi.RaftMetrics;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.SnapshotStore;
+import io.balsa.raft.spi.StateGuard;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
 import java.time.Duration;
@@ -37,6 +38,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One replica of one Raft group. Thread-safe. Methods don't block unless documented otherwise.
@@ -60,6 +62,8 @@ public final class RaftNode<R> implements AutoCloseable {
   /** Closes the node, and its host if the host was created for this node. */
   private final Consumer<GroupDriver<R>> closer;
 
+  private final @Nullable Guarded guarded;
+
   /** Adapts a listener to the driver. Adapters of the same listener are equal, as {@link #removeListener} requires. */
   private record Listener(RaftNode<?> node, Consumer<NodeStatus> listener)
       implements Consumer<CoreStatus> {
@@ -73,9 +77,24 @@ public final class RaftNode<R> implements AutoCloseable {
     this.driver = driver;
     this.stateMachine = stateMachine;
     this.closer = closer;
+    this.guarded = null;
     if (stateMachine instanceof Aware aware) {
       aware.onNodeCreated(this);
     }
+  }
+
+  private RaftNode(RaftNode<R> node, StateGuard guard) {
+    this.driver = node.driver;
+    this.stateMachine = node.stateMachine;
+    this.closer = node.closer;
+    this.guarded = new Guarded(node, guard);
+  }
+
+  /** Subjects this node's snapshots to a guard. Returns a view for the application, whose commands and reads obey it too. */
+  @Internal
+  public RaftNode<R> guard(StateGuard guard) {
+    driver.guardSnapshots(guard);
+    return new RaftNode<>(this, guard);
   }
 
   /**
@@ -141,7 +160,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * {@link io.balsa.raft.model.NodeStoppedException}; the outcome is then also unknown.
    */
   public CompletableFuture<Outcome<R>> propose(Bytes command) {
-    return submit(command, false);
+    return guarded == null ? submit(command, false) : guarded.propose(() -> submit(command, false));
   }
 
   /**
@@ -149,7 +168,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * exempt from {@link RaftConfig.Builder#unappliedEntriesMax}, and may use all of {@link RaftConfig.Builder#logBytesMax}.
    */
   public CompletableFuture<Outcome<R>> proposeUrgent(Bytes command) {
-    return submit(command, true);
+    return guarded == null ? submit(command, true) : guarded.propose(() -> submit(command, true));
   }
 
   private CompletableFuture<Outcome<R>> submit(Bytes command, boolean isUrgent) {
@@ -184,6 +203,9 @@ public final class RaftNode<R> implements AutoCloseable {
    * exception that the query threw.
    */
   public <T> CompletableFuture<T> query(ReadMode mode, Supplier<T> query) {
+    if (guarded != null) {
+      return guarded.query(mode, query);
+    }
     return switch (mode) {
       case LINEARIZABLE -> driver.readCommitted(readIndex -> query.get());
       case LEASE -> driver.readLeased(readIndex -> query.get());
@@ -198,7 +220,7 @@ public final class RaftNode<R> implements AutoCloseable {
 
   /** Runs a {@link ReadMode#LOCAL} query, and passes it the id of the last applied entry and the membership at that entry. */
   public <T> CompletableFuture<T> queryApplied(Function<SnapshotMeta, T> query) {
-    return driver.readApplied(readIndex -> query.apply(driver.appliedMeta()));
+    return query(ReadMode.LOCAL, () -> query.apply(driver.appliedMeta()));
   }
 
   /**
@@ -217,7 +239,11 @@ public final class RaftNode<R> implements AutoCloseable {
    * {@link io.balsa.raft.model.ReadFailedException} or {@link io.balsa.raft.model.NodeStoppedException}.
    */
   public CompletableFuture<Long> readBarrier() {
-    return driver.readCommitted(readIndex -> readIndex);
+    return vouchFor(driver.readCommitted(readIndex -> readIndex));
+  }
+
+  private CompletableFuture<Long> vouchFor(CompletableFuture<Long> barrier) {
+    return guarded == null ? barrier : guarded.vouchFor(barrier);
   }
 
   /**
@@ -229,7 +255,7 @@ public final class RaftNode<R> implements AutoCloseable {
    *     neither block nor run the task itself
    */
   public CompletableFuture<Long> readBarrier(Executor executor) {
-    return driver.readBarrier(executor);
+    return vouchFor(driver.readBarrier(executor));
   }
 
   /**
@@ -238,7 +264,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * method for requests that can't wait for a long command.
    */
   public CompletableFuture<Long> readIndex(Executor executor) {
-    return driver.readIndex(executor);
+    return vouchFor(driver.readIndex(executor));
   }
 
   /**
@@ -432,10 +458,10 @@ public final class RaftNode<R> implements AutoCloseable {
    * entries that this node had applied before the call. If another snapshot is being written or received, the new one
    * starts afterwards, and serves all calls that were made in the meantime. The future fails with a
    * {@link io.balsa.raft.model.StorageException} if the disk is full, as {@link Snapshot#writeTo} describes, or with a
-   * {@link io.balsa.raft.model.NodeStoppedException}.
+   * {@link io.balsa.raft.model.NodeStoppedException}. A {@code RaftServer}'s replica refuses if it has diverged.
    */
   public CompletableFuture<Long> takeSnapshot() {
-    return driver.takeSnapshot();
+    return guarded == null ? driver.takeSnapshot() : guarded.whenTrusted(driver::takeSnapshot);
   }
 
   /** Like {@link #takeSnapshot}, and then removes the entries through this index, even if the settings would keep them. */

@@ -161,7 +161,7 @@ public final class Comparison {
 
   /**
    * Returns the text that tells operators that no replica has continued from the state that was last declared correct; usually
-   * empty. The text stays until an administrator chooses a replica whose state to keep.
+   * empty. Only hosts of commit 5d9801118 write it, and it stays until an administrator chooses a replica whose state to keep.
    */
   public String loss() {
     return loss;

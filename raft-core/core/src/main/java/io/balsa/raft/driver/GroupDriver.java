@@ -21,6 +21,7 @@ import io.balsa.raft.protocol.Input;
 import io.balsa.raft.spi.NodeLog;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateGuard;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.List;
@@ -235,6 +236,10 @@ public final class GroupDriver<R> {
     CompletableFuture<Long> result = new NodeFuture<>(this);
     applier.takeSnapshot(result);
     return result;
+  }
+
+  public void guardSnapshots(StateGuard guard) {
+    applier.compaction().guard(guard);
   }
 
   /** Compacts the log through this index, but no further than the last completed snapshot. */

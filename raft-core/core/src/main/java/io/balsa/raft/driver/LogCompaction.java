@@ -14,10 +14,12 @@ import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.SnapshotParts;
 import io.balsa.raft.spi.SnapshotStore;
+import io.balsa.raft.spi.StateGuard;
 import io.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +46,7 @@ final class LogCompaction {
   private final SnapshotRequests requests = new SnapshotRequests();
   private final AtomicBoolean flushing = new AtomicBoolean();
   private volatile boolean stopped;
+  private volatile @Nullable StateGuard guard;
 
   /** The applied index at the last snapshot or flush. Accessed only on the apply thread. */
   private long lastSnapshotIndex;
@@ -115,6 +118,16 @@ final class LogCompaction {
     inbox.accept(new Input.SnapshotTaken(durable, through, through));
   }
 
+  /** Lets a guard postpone snapshots. It can't postpone flushes, because a durable state machine writes on its own. Thread-safe. */
+  void guard(StateGuard value) {
+    guard = value;
+  }
+
+  private boolean isLogFull(long appliedIndex) {
+    return appliedIndex - lastSnapshotIndex >= host.config().logEntriesMax()
+        || applied.bytes() > bytesMax;
+  }
+
   boolean isDue(long appliedIndex) {
     return appliedIndex - lastSnapshotIndex >= host.config().snapshotEveryEntries()
         || appliedIndex - lastSnapshotIndex >= host.config().logEntriesMax()
@@ -147,6 +160,9 @@ final class LogCompaction {
         onStarted(meta);
         executors.snapshot(() -> flush(durable, meta.index(), new StorageRetry()));
       }
+    } else if (guard != null && !guard.maySave(isLogFull(meta.index()))) {
+      requests.refuseWaiting(
+          () -> new IllegalStateException("the replica has diverged, or hasn't been compared yet"));
     } else if (snapshots.tryReserve()) {
       onStarted(meta);
       Snapshot captured = stateMachine.capture();

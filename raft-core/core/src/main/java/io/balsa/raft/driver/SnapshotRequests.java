@@ -4,6 +4,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,16 @@ final class SnapshotRequests {
 
   void onFailed(Throwable failure) {
     takeRunning().forEach(request -> request.completeExceptionally(failure));
+  }
+
+  /** Fails the requests that no snapshot serves yet. */
+  void refuseWaiting(Supplier<RuntimeException> reason) {
+    List<CompletableFuture<Long>> refused;
+    synchronized (this) {
+      refused = List.copyOf(waiting);
+      waiting.clear();
+    }
+    refused.forEach(request -> request.completeExceptionally(reason.get()));
   }
 
   private synchronized List<CompletableFuture<Long>> takeRunning() {

@@ -146,6 +146,7 @@ public interface StateMachine<R> {
    * <p>Must be fast, like {@link #capture}. A background thread calls the supplier at most once, while commands continue. The longer both
    * take, the rarer the comparisons are. If either throws an exception, this comparison omits the state. Once a
    * later comparison, a restore or a stop has made the digest useless, the supplier may throw a {@code CancellationException}.
+   * While a replica with its state in memory replays its log, the apply thread calls the supplier at once.
    *
    * @param version the group's finalized {@link #version}. For the same version, equal states must have equal digests in all releases
    * @see Digests

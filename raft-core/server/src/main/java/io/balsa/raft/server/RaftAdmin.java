@@ -292,6 +292,8 @@ public final class RaftAdmin {
   /**
    * Replaces the {@linkplain RaftServer.Builder#compareReplicas diverged} replicas of a group with copies of the state that it serves,
    * one at a time. Correct the code first. Returns when all replicas that answer agree. The former files are kept for the retention.
+   *
+   * <p>If all replicas have diverged alike, the group accepts their state. <b>Acknowledged commands then have other effects.</b>
    */
   public void repairGroup(String name) {
     repairGroup(name, "");

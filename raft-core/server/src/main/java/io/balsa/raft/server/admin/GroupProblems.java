@@ -177,12 +177,12 @@ record GroupProblems(ClusterView view, Metadata metadata) {
     } else if (!report.getProblem().isEmpty()) {
       return with(
           Obstacles.causeOf(report.getProblemCause(), Cause.REPLICA_INACTIVE), report.getProblem());
+    } else if (!report.getLostHistory().isEmpty() && report.getLeader().equals(copy.host())) {
+      return with(Cause.HISTORY_LOST, report.getLostHistory());
     } else if (copy.hasDiverged()) {
       return with(Cause.REPLICA_DIVERGED, report.getDivergence());
     } else if (report.getComparing() && report.getReady()) {
       return with(Cause.REPLICA_UNCOMPARED, "");
-    } else if (!report.getLostHistory().isEmpty() && report.getLeader().equals(copy.host())) {
-      return with(Cause.HISTORY_LOST, report.getLostHistory());
     }
     return Optional.empty();
   }

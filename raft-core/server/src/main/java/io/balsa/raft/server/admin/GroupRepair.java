@@ -60,21 +60,25 @@ public final class GroupRepair {
           problem(Cause.INVALID_REQUEST)
               .withHost(kept)
               .withDetail(kept + " has no running replica of " + name + " with data"));
-    } else if (kept.isEmpty() && !agrees(source)) {
+    }
+    boolean isLost = !source.report().getLostHistory().isEmpty();
+    if (kept.isEmpty() && !isLost && !agrees(source)) {
       return List.of(
           problem(Cause.STATE_UNCHOSEN)
               .withDetail(
                   "no replica with the history of %s leads it. Start the silent hosts, or name the host whose state the group should keep"
                       .formatted(name)));
     } else if (kept.isEmpty()
-        && !source.report().getLostHistory().isEmpty()
-        && copies.stream().anyMatch(Copy::hasDiverged)) {
+        && isLost
+        && copies.stream().anyMatch(copy -> copy.report().getComparing())) {
+      return waitsFor("a restarted replica of " + name + " may have the history again");
+    } else if (kept.isEmpty() && isLost && differ(source, copies)) {
       throw new RefusedException(
           problem(Cause.STATE_UNCHOSEN)
               .withDetail(
                   "%s has lost its history, and its replicas differ. Name the host whose state it should keep"
                       .formatted(name)));
-    } else if (!agrees(source) || !source.report().getLostHistory().isEmpty()) {
+    } else if (!agrees(source) || isLost) {
       List<Problem> obstacles =
           call.send(
               view, sourceHost, AdminRequest.newBuilder().setKeepReplica(Recovery.replica(source)));
@@ -125,6 +129,12 @@ public final class GroupRepair {
       requested.add(next.host());
     }
     return obstacles.isEmpty() ? waitsFor(next.host() + " is replacing its replica") : obstacles;
+  }
+
+  /** A host of commit 5d9801118 doesn't report the difference, but calls only the outvoted replicas diverged. */
+  private static boolean differ(Copy source, List<Copy> copies) {
+    return source.report().getReplicasDiffer()
+        || (!source.hasDiverged() && copies.stream().anyMatch(Copy::hasDiverged));
   }
 
   private static boolean agrees(Copy copy) {

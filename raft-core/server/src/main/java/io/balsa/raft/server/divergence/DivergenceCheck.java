@@ -3,6 +3,7 @@ package io.balsa.raft.server.divergence;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.ReadMode;
 import io.balsa.raft.comparison.Comparison;
 import io.balsa.raft.comparison.ComparisonCommand;
 import io.balsa.raft.comparison.ComparisonCommand.Begin;
@@ -12,7 +13,6 @@ import io.balsa.raft.comparison.ComparisonCommand.Verdict;
 import io.balsa.raft.comparison.ComparisonState;
 import io.balsa.raft.comparison.ReplicaDigest;
 import io.balsa.raft.comparison.Standing;
-import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
@@ -20,11 +20,10 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Snapshot;
-import java.util.Collections;
-import java.util.List;
+import io.balsa.raft.spi.StateGuard;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -39,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * follows from the replicated {@link Comparison}, so a new leader continues a round. Runs on the lane of the {@link
  * DivergenceChecks}; public methods are thread-safe, and don't block.
  */
-public final class DivergenceCheck implements ComparisonState.Observer {
+public final class DivergenceCheck implements ComparisonState.Observer, StateGuard {
   private static final Logger log = LoggerFactory.getLogger(DivergenceCheck.class);
 
   /** How long the leader waits for missing digests, as a multiple of one election timeout plus the time that its own digest takes. */
@@ -54,26 +53,48 @@ public final class DivergenceCheck implements ComparisonState.Observer {
    */
   private static final int DOUBLINGS_MAX = 5;
 
-  /** Taking a snapshot before each answer to a client counts as cheap if this many snapshots fit into an election timeout. */
-  private static final int CHEAP_SAVES_PER_ELECTION = 50;
+  /** How long an answer waits for the replica's first comparison, in election timeouts. */
+  private static final int ANSWER_PATIENCE = 5;
 
   private static final long NEVER = Long.MAX_VALUE;
+
+  /** What is known about the replica's state. */
+  private enum Trust {
+    /** Nothing speaks against it. */
+    SOUND,
+    /** It has commands that this process has computed before its first comparison, and that no verdict covers. */
+    UNVERIFIED,
+    QUARANTINED
+  }
+
+  /** How far the replica has come since its start. */
+  private enum Phase {
+    REPLAYING,
+    CAUGHT_UP,
+    /** A verdict, or the reports of a majority, have confirmed the replay. Only a comparison can now doubt the state. */
+    VERIFIED
+  }
 
   private final DivergenceChecks host;
   private final RaftNode<?> node;
   private final SessionStateMachine<?> machine;
+  private final RaftNode<?> guardedNode;
+  private final ReplayCheck replay;
   private final Quarantine quarantine;
+  private final HistorySaver history;
   private final BiConsumer<SnapshotMeta, Supplier<Snapshot>> setAside;
   private final Attempt request;
   private final Attempt handover;
-  private final Attempt snapshot;
 
-  private volatile boolean hasCaughtUp;
-  private volatile boolean isClosing;
+  private volatile Phase phase = Phase.REPLAYING;
+
+  /** Completes, and is replaced, whenever {@link #whenTrusted} may have another answer. */
+  private final AtomicReference<CompletableFuture<Void>> news =
+      new AtomicReference<>(new CompletableFuture<>());
 
   /**
-   * The first comparison round that covers all results that this closing replica has sent to clients. {@link #lastComparison}
-   * completes when the wait for its verdict ends.
+   * The first comparison round that covers all results that this closing replica has sent to clients; NEVER until it closes.
+   * {@link #lastComparison} completes when the wait for its verdict ends.
    */
   private volatile long closingRound = NEVER;
 
@@ -91,16 +112,7 @@ public final class DivergenceCheck implements ComparisonState.Observer {
    */
   private volatile @Nullable OwnDigest own;
 
-  /** The index of the last round or dispute for which {@link #saveHistory} has taken a snapshot, and how long that snapshot took. */
-  private volatile long savedIndex;
-
-  private volatile long saveNanos;
-
-  /** The digest of the command results that the last snapshot of {@link #saveBeforeAnswer} covers. */
-  private volatile long savedResults;
-
-  /** The other replicas whose digests matched the winning digest of the last comparison. */
-  private volatile List<NodeId> agreeingPeers = List.of();
+  private long loggedLossRound;
 
   /**
    * When this replica first saw command results that haven't been compared. Followers record it too, so that a new leader doesn't
@@ -118,27 +130,117 @@ public final class DivergenceCheck implements ComparisonState.Observer {
       DivergenceChecks host,
       RaftNode<?> node,
       SessionStateMachine<?> machine,
+      ReplayCheck replay,
       Quarantine quarantine,
       BiConsumer<SnapshotMeta, Supplier<Snapshot>> setAside) {
     this.host = host;
     this.node = node;
     this.machine = machine;
+    this.replay = replay;
     this.quarantine = quarantine;
     this.setAside = setAside;
     request = new Attempt(host.lane, this::advance);
     handover = new Attempt(host.lane, () -> {});
-    snapshot = new Attempt(host.lane, this::advance);
+    history = new HistorySaver(host, node, machine.comparisonState(), this::advance);
+    guardedNode = node.guard(this);
   }
 
-  /** Returns whether the replica must neither answer clients nor pass its state on. It still stores the log, and votes. */
+  /** Returns the node for the application, whose commands and reads fail while the state isn't trusted. */
+  public RaftNode<?> guardedNode() {
+    return guardedNode;
+  }
+
+  private Trust trust() {
+    if (!isEnabled()) {
+      return Trust.SOUND;
+    } else if (quarantine.holds(comparison())) {
+      return Trust.QUARANTINED;
+    }
+    return phase == Phase.VERIFIED || replay.isVerified() ? Trust.SOUND : Trust.UNVERIFIED;
+  }
+
+  /** Without a leader, no comparison can come, so a local read needn't wait for one. */
+  @Override
+  public boolean isTrusted() {
+    return switch (trust()) {
+      case SOUND -> true;
+      case UNVERIFIED -> node.status().leader().isEmpty();
+      case QUARANTINED -> false;
+    };
+  }
+
+  @Override
+  public CompletableFuture<Boolean> whenTrusted() {
+    return isTrusted()
+        ? CompletableFuture.completedFuture(true)
+        : awaitTrust(node.runtime().nanoTime());
+  }
+
+  private CompletableFuture<Boolean> awaitTrust(long sinceNanos) {
+    CompletableFuture<Void> next = Objects.requireNonNull(news.get());
+    boolean isTrusted = isTrusted();
+    return isTrusted
+            || trust() == Trust.QUARANTINED
+            || node.stopped().isDone()
+            || node.runtime().nanoTime() - sinceNanos >= ANSWER_PATIENCE * host.electionNanos()
+        ? CompletableFuture.completedFuture(isTrusted)
+        : next.thenCompose(_ -> awaitTrust(sinceNanos));
+  }
+
+  void wakeWaiting() {
+    news.getAndSet(new CompletableFuture<>()).complete(null);
+  }
+
+  /**
+   * A snapshot would end the way back to the state that the former release computes from the log. A full log forces one only if
+   * the group continues with another replica's state, because it would otherwise fill the disk of all groups.
+   */
+  @Override
+  public boolean maySave(boolean isLogFull) {
+    Comparison now = comparison();
+    return switch (trust()) {
+      case SOUND -> true;
+      case UNVERIFIED -> isLogFull && hasCaughtUp();
+      case QUARANTINED ->
+          isLogFull
+              && hasCaughtUp()
+              && now.diverged().contains(host.settings.self())
+              && !now.awaitsVerdict()
+              && now.loss().isEmpty();
+    };
+  }
+
+  /** Returns whether the replica must neither answer clients nor write to the archive. It still stores the log, and votes. */
   @Override
   public boolean isQuarantined() {
-    return isClosing || (isEnabled() && quarantine.holds(comparison()));
+    return isClosing() || !isTrusted();
+  }
+
+  /** An unverified replica sends its snapshot, because the comparison may need the receiver's vote. */
+  boolean withholdsSnapshots() {
+    return isClosing() || trust() == Trust.QUARANTINED;
+  }
+
+  /** Returns whether an answer that was just computed may be sent to its client. Waits for a comparison or a snapshot if it must. */
+  public CompletableFuture<Boolean> mayAnswer() {
+    return whenTrusted()
+        .thenCompose(isTrusted ->
+            isTrusted && isEnabled() && history.hasUnsavedHistory()
+                ? history.saveBeforeAnswer()
+                : CompletableFuture.completedFuture(isTrusted))
+        .thenApply(isSaved -> isSaved && !isQuarantined());
+  }
+
+  /** Returns whether {@link #mayAnswer} would permit an answer at once. */
+  public boolean mayAnswerNow() {
+    return !isQuarantined() && !(isEnabled() && history.hasUnsavedHistory());
   }
 
   /** Returns whether the replica's digest has yet to be compared with its group's for the first time since its start. */
   public boolean isPending() {
-    return isEnabled() && (!quarantine.isCompared() || (isQuarantined() && finding().isEmpty()));
+    return isEnabled()
+        && (!quarantine.isCompared() || (isQuarantined() && finding().isEmpty()))
+        && loss().isEmpty();
   }
 
   /**
@@ -146,7 +248,7 @@ public final class DivergenceCheck implements ComparisonState.Observer {
    * ready.
    */
   public boolean mayBeBrokenByStart() {
-    return isEnabled() && quarantine.mayBeBrokenByStart(comparison());
+    return isEnabled() && quarantine.isOnProbation();
   }
 
   /** Returns how the replica has diverged, and what to do; empty if it hasn't. */
@@ -154,12 +256,17 @@ public final class DivergenceCheck implements ComparisonState.Observer {
     return isEnabled() ? quarantine.finding() : Optional.empty();
   }
 
-  /**
-   * Returns a message for operators if no replica still has the state that the group had agreed on; usually empty. See {@link
-   * Comparison#loss}.
-   */
-  public String loss() {
-    return comparison().loss();
+  /** Returns whether no replica has the state that the group's clients have seen, and what to do; usually empty. */
+  public Optional<Loss> loss() {
+    Comparison now = comparison();
+    OwnDigest latest = own;
+    if (trust() != Trust.QUARANTINED || latest == null || latest.round != now.round()) {
+      return Optional.empty();
+    }
+    VerdictRule rule = VerdictRule.of(now, node.status());
+    return rule.isLost() || (!now.loss().isEmpty() && !now.awaitsVerdict())
+        ? Optional.of(new Loss(quarantine.findings.lostHistory(), !rule.isUnanimous()))
+        : Optional.empty();
   }
 
   /**
@@ -175,7 +282,7 @@ public final class DivergenceCheck implements ComparisonState.Observer {
    * again from the log.
    */
   public boolean canRefill() {
-    return savedIndex > 0 && !isQuarantined();
+    return history.hasSaved() && !isQuarantined();
   }
 
   /**
@@ -186,51 +293,16 @@ public final class DivergenceCheck implements ComparisonState.Observer {
    */
   public boolean allows(MembershipChange change, Runnable retry) {
     refusedMove.set(retry);
-    boolean isAllowed = keepsHistory(change) && sparesRepairs(change);
+    Comparison now = comparison();
+    MoveRule rule = new MoveRule(now, node.status(), change);
+    boolean hasHistory = isEnabled() && !(hasCaughtUp() && isUnused(now));
+    boolean isAllowed =
+        (!hasHistory || rule.keepsHistory(!isPending() && !isQuarantined()))
+            && rule.sparesRepairs();
     if (isAllowed) {
       refusedMove.set(null);
     }
     return isAllowed;
-  }
-
-  /**
-   * Returns whether a voter with the agreed state remains after the change. A new replica counts only after its comparison,
-   * because it may have replayed the log with other code.
-   */
-  private boolean keepsHistory(MembershipChange change) {
-    NodeStatus status = node.status();
-    Comparison now = comparison();
-    if (change.voters().containsAll(dataVoters(status))
-        || !isEnabled()
-        || (hasCaughtUp && isUnused(now))) {
-      return true;
-    } else if (change.voters().contains(status.self()) && !isPending() && !isQuarantined()) {
-      return true;
-    }
-    return (now.isConfirmed() || now.reports().containsKey(status.self()))
-        && change.voters().stream().anyMatch(this::hasAgreed);
-  }
-
-  private boolean sparesRepairs(MembershipChange change) {
-    Set<NodeId> diverged = comparison().diverged();
-    Membership members = node.status().membership();
-    if (!change.voters().containsAll(members.voters())
-        && !Collections.disjoint(change.voters(), diverged)) {
-      return change.voters().size() > 2;
-    }
-    // Refuses to promote a diverged learner. In a group of two voters, a diverged replica becomes a
-    // learner on purpose, for its repair.
-    return diverged.stream()
-        .filter(change.promotable()::contains)
-        .noneMatch(id -> members.isNonVotingLearner(id) && !members.promotable().contains(id));
-  }
-
-  private boolean hasAgreed(NodeId replica) {
-    Comparison now = comparison();
-    Report report = now.reports().get(replica);
-    return report != null
-        && now.verdict().filter(report.digest()::matches).isPresent()
-        && !now.diverged().contains(replica);
   }
 
   /** Begins a comparison round that declares this replica's state to be the correct one, unless such a round is already open. */
@@ -239,7 +311,7 @@ public final class DivergenceCheck implements ComparisonState.Observer {
       NodeStatus status = node.status();
       Comparison now = comparison();
       boolean isOpen = now.awaitsVerdict() || !now.reports().containsKey(status.self());
-      if (hasCaughtUp && !(isOpen && now.chosen().equals(status.self().value()))) {
+      if (hasCaughtUp() && !(isOpen && now.chosen().equals(status.self().value()))) {
         begin(status, status.self().value());
       }
     });
@@ -247,7 +319,9 @@ public final class DivergenceCheck implements ComparisonState.Observer {
 
   @Override
   public void onRound(Comparison begun, Begin begin) {
-    if (hasCaughtUp) { // A replay would capture the state once for each past round.
+    if (!hasCaughtUp()) {
+      replay.onRound(begun, begin);
+    } else {
       forgetDigest();
       OwnDigest digest = new OwnDigest(begun, begin, machine.inner(), node.runtime());
       own = digest;
@@ -255,10 +329,10 @@ public final class DivergenceCheck implements ComparisonState.Observer {
         RaftRuntime.Pool pool = begin.needsContent() ? host.scanPool : host.pool;
         pool.execute(() -> {
           digest.compute();
-          onChange();
+          wake();
         });
       }
-      onChange();
+      wake();
     }
   }
 
@@ -266,12 +340,13 @@ public final class DivergenceCheck implements ComparisonState.Observer {
   public void onLoaded(Comparison loaded, ComparisonState.Summary summary) {
     forgetDigest();
     own = null;
+    replay.onLoaded(loaded);
     pendingLoads.incrementAndGet();
     host.lane.execute(() -> {
       quarantine.onLoaded(loaded, summary);
       pendingLoads.decrementAndGet();
     });
-    onChange();
+    wake();
   }
 
   @Override
@@ -290,19 +365,24 @@ public final class DivergenceCheck implements ComparisonState.Observer {
 
   @Override
   public void onChange() {
+    replay.onChange(comparison());
+    wake();
+  }
+
+  void wake() {
     host.lane.execute(this::advance);
     Optional.ofNullable(refusedMove.getAndSet(null)).ifPresent(Runnable::run);
   }
 
   /** Returns whether this replica has applied commands whose results have yet to be compared. */
   boolean isBusy() {
-    return hasNewResults() && !hasNothingToCompare(comparison(), node.status());
+    return hasNewResults();
   }
 
   /** Returns the time that this replica has spent on the digest and the snapshot of the last comparison round. */
   long costNanos() {
     OwnDigest last = own;
-    return saveNanos + (last == null ? 0 : last.costNanos());
+    return history.costNanos() + (last == null ? 0 : last.costNanos());
   }
 
   private boolean isUnused(Comparison now) {
@@ -316,38 +396,65 @@ public final class DivergenceCheck implements ComparisonState.Observer {
   void onTick() {
     request.onTick();
     handover.onTick();
-    snapshot.onTick();
+    history.onTick();
     advance();
   }
 
+  private boolean hasCaughtUp() {
+    return phase != Phase.REPLAYING;
+  }
+
+  private boolean isClosing() {
+    return closingRound != NEVER;
+  }
+
   private void advance() {
+    takeNextStep();
+    wakeWaiting();
+  }
+
+  private void takeNextStep() {
     NodeStatus status = node.status();
-    if (isClosing && (status.leader().isEmpty() || hasComparedAnswers())) {
+    if (isClosing() && (status.leader().isEmpty() || hasComparedAnswers())) {
       lastComparison.complete(null);
     }
     if (node.stopped().isDone() || status.participation() != Participation.MEMBER) {
       return;
-    } else if (!hasCaughtUp) {
+    } else if (!hasCaughtUp()) {
       if (status.leader().isPresent()) {
-        request.maybeStart(() -> node.readBarrier().thenApply(index -> hasCaughtUp = true));
+        request.maybeStart(() -> node.query(ReadMode.LINEARIZABLE, this::onCaughtUp));
       }
       return;
     }
     Comparison now = comparison();
     if (status.isLeader() && now.isOn() != isEnabled()) {
       propose(new Switch(isEnabled()));
-    } else if (!now.isOn() || hasNothingToCompare(now, status)) {
+    } else if (!now.isOn() || hasNothingToCompare(now)) {
       quarantine.lift(now, Standing.CONFIRMED);
+      phase = Phase.VERIFIED;
     } else {
       takePart(now, status);
     }
   }
 
-  private boolean hasNothingToCompare(Comparison now, NodeStatus status) {
-    Membership members = status.membership();
-    boolean isAlone =
-        status.isLeader() && members.members().size() - members.witnesses().size() == 1;
-    return (isAlone || isUnused(now)) && !quarantine.holds(now) && !now.awaitsVerdict();
+  /** Runs on the apply thread, so that no command comes between the test and the change. */
+  private boolean onCaughtUp() {
+    phase = replay.isVerified() ? Phase.VERIFIED : Phase.CAUGHT_UP;
+    return true;
+  }
+
+  private boolean hasNothingToCompare(Comparison now) {
+    return isUnused(now) && !quarantine.holds(now);
+  }
+
+  private void judge(Comparison now, NodeStatus status, Optional<ReplicaDigest> digest) {
+    digest.ifPresent(value -> replay.onLaterDigest(value, status.committedMembership().version()));
+    quarantine.judge(now, digest);
+    if (phase == Phase.CAUGHT_UP
+        && (quarantine.isCompared()
+            || digest.filter(VerdictRule.of(now, status)::seconds).isPresent())) {
+      phase = Phase.VERIFIED;
+    }
   }
 
   private void takePart(Comparison now, NodeStatus status) {
@@ -356,15 +463,9 @@ public final class DivergenceCheck implements ComparisonState.Observer {
         latest != null && latest.round == now.round() ? latest.value() : Optional.empty();
     boolean isWaiting = hasNewResults() && !now.awaitsVerdict();
     newResultsAt = isWaiting ? Math.min(newResultsAt, node.runtime().nanoTime()) : NEVER;
-    quarantine.judge(now, digest);
-    if (!now.awaitsVerdict()) {
-      agreeingPeers =
-          now.reports().keySet().stream()
-              .filter(id -> !id.equals(status.self()) && hasAgreed(id))
-              .toList();
-    }
+    judge(now, status, digest);
     Standing standing = quarantine.standing(now, status.membership());
-    saveHistory(now, standing);
+    history.advance(now, standing);
     if (status.leader().isEmpty()) {
       return;
     } else if (latest == null && (quarantine.isNewlyLoaded() || !standing.hasAgreed())) {
@@ -385,7 +486,7 @@ public final class DivergenceCheck implements ComparisonState.Observer {
       decide(now, status, latest);
     }
     if (status.isLeader() && now.diverged().contains(status.self())) {
-      Set<NodeId> successors = dataVoters(status);
+      Set<NodeId> successors = VerdictRule.dataVoters(status);
       successors.removeAll(now.diverged());
       handover.maybeStart(() -> node.transferLeadership(successors).thenApply(done -> true));
     }
@@ -425,84 +526,24 @@ public final class DivergenceCheck implements ComparisonState.Observer {
   }
 
   private void decide(Comparison now, NodeStatus status, OwnDigest digest) {
-    VerdictRule rule = new VerdictRule(now, dataVoters(status), status.self());
+    VerdictRule rule = VerdictRule.of(now, status);
     Report winner = rule.winner(isLate(now, status, digest, 0)).orElse(null);
-    if (winner == null) {
-      return;
-    }
-    String loss =
-        rule.losesHistory(winner)
-            ? quarantine.findings.lostHistory(winner.replica(), quarantine.suspects(now))
-            : "";
-    request.maybeStart(() -> {
-      if (!loss.isEmpty()) {
-        log.error(
-            "{}: all replicas of {} have diverged",
-            status.self(),
-            quarantine.findings.group(),
-            new DivergenceException(loss));
-      }
-      return commit(
+    if (winner != null) {
+      propose(
           new Verdict(
               now.round(),
               winner.digest(),
               rule.unheard(winner),
               status.membership().members(),
-              loss));
-    });
-  }
-
-  /**
-   * Takes a snapshot of the agreed state while another replica has diverged, because a replay of the log can't be trusted then.
-   * The snapshot preserves the state across a restart or an upgrade. The log's first entry is compacted, so that new replicas
-   * receive the snapshot too. Does nothing if all replicas have diverged, because only the log can then bring the agreed state
-   * back.
-   */
-  private void saveHistory(Comparison now, Standing standing) {
-    long index = Math.max(now.round(), now.disputedAt());
-    if (now.diverged().isEmpty() || !now.loss().isEmpty() || !standing.hasAgreed()) {
-      savedIndex = 0;
-      saveNanos = 0;
-    } else if (savedIndex < index && hasAgreed(host.settings.self())) {
-      long start = node.runtime().nanoTime();
-      snapshot.maybeStart(() ->
-          node.compactLog(1)
-              .thenApply(done -> {
-                savedIndex = index;
-                saveNanos = node.runtime().nanoTime() - start;
-                return true;
-              }));
+              ""));
+    } else if (rule.isLost() && loggedLossRound != now.round()) {
+      loggedLossRound = now.round();
+      log.error(
+          "{}: all replicas of {} have diverged",
+          status.self(),
+          quarantine.findings.group(),
+          new DivergenceException(quarantine.findings.lostHistory()));
     }
-  }
-
-  /**
-   * Returns whether an answer to a client must wait for a snapshot ({@link #saveBeforeAnswer}), because a replay in a diverged
-   * group may compute another result. While other replicas agree with this one, answers wait only if snapshots are cheap, because
-   * all these replicas would have to crash to lose the result.
-   */
-  public boolean hasUnsavedHistory() {
-    Comparison now = comparison();
-    return !now.diverged().isEmpty()
-        && (agreesAlone()
-            || (savedIndex > 0 && saveNanos * CHEAP_SAVES_PER_ELECTION <= host.electionNanos()))
-        && now.loss().isEmpty()
-        && isEnabled()
-        && !isQuarantined()
-        && machine.comparisonState().results() != savedResults;
-  }
-
-  private boolean agreesAlone() {
-    return comparison().diverged().containsAll(agreeingPeers);
-  }
-
-  /**
-   * Takes a snapshot with all applied commands. The future tells whether the answer may be sent to the client. Concurrent calls
-   * share a snapshot.
-   */
-  public CompletableFuture<Boolean> saveBeforeAnswer() {
-    return node.queryApplied(applied -> machine.comparisonState().results())
-        .thenCompose(results -> node.takeSnapshot().thenRun(() -> savedResults = results))
-        .handle((saved, failure) -> failure == null || !agreesAlone());
   }
 
   /**
@@ -510,16 +551,12 @@ public final class DivergenceCheck implements ComparisonState.Observer {
    * against the agreed digest in the log.
    */
   CompletableFuture<?> compareBeforeClose() {
-    if (!isEnabled()
-        || isPending()
-        || isQuarantined()
-        || hasNothingToCompare(comparison(), node.status())) {
+    if (!isEnabled() || isPending() || isQuarantined() || hasNothingToCompare(comparison())) {
       return CompletableFuture.completedFuture(null);
     }
-    isClosing = true;
     Comparison now = comparison();
     closingRound = now.round() + (machine.comparisonState().results() == now.ownResults() ? 0 : 1);
-    onChange();
+    wake();
     return lastComparison;
   }
 
@@ -534,7 +571,7 @@ public final class DivergenceCheck implements ComparisonState.Observer {
    * host.
    */
   CompletableFuture<?> saveBeforeClose() {
-    boolean hasHistory = isClosing && loss().isEmpty() && !quarantine.holds(comparison());
+    boolean hasHistory = isClosing() && trust() == Trust.SOUND;
     return hasHistory && (isDisputed() || !hasComparedAnswers())
         ? node.takeSnapshot()
         : CompletableFuture.completedFuture(null);
@@ -550,12 +587,6 @@ public final class DivergenceCheck implements ComparisonState.Observer {
 
   private CompletableFuture<Boolean> commit(ComparisonCommand command) {
     return node.proposeUrgent(command.encode()).thenApply(Outcome.Committed.class::isInstance);
-  }
-
-  private static Set<NodeId> dataVoters(NodeStatus status) {
-    Set<NodeId> voters = new TreeSet<>(status.membership().voters());
-    voters.removeAll(status.membership().witnesses());
-    return voters;
   }
 
   private Comparison comparison() {

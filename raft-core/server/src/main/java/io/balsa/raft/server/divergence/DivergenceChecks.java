@@ -8,6 +8,7 @@ import io.balsa.raft.server.settings.ServerSettings;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,7 @@ public final class DivergenceChecks implements AutoCloseable {
   private static final Duration DISPUTED_SAVE_PATIENCE = Duration.ofMinutes(1);
 
   final ServerSettings settings;
+  private final RaftRuntime runtime;
   final RaftRuntime.Lane lane;
   final RaftRuntime.Pool pool;
 
@@ -54,6 +56,7 @@ public final class DivergenceChecks implements AutoCloseable {
 
   public DivergenceChecks(ServerSettings settings, RaftRuntime runtime) {
     this.settings = settings;
+    this.runtime = runtime;
     lane = runtime.lane("balsa-compare");
     pool = runtime.pool("balsa-digest", 2);
     scanPool = runtime.pool("balsa-digest-scan", 2);
@@ -75,18 +78,35 @@ public final class DivergenceChecks implements AutoCloseable {
       Consumer<Optional<Finding>> store,
       BiConsumer<SnapshotMeta, Supplier<Snapshot>> setAside) {
     long group = node.status().group().value();
-    DivergenceCheck check =
-        new DivergenceCheck(
-            this,
-            node,
-            machine,
-            new Quarantine(name, settings.self(), machine, finding, store),
-            setAside);
+    ReplayCheck replay =
+        new ReplayCheck(machine, node.runtime(), electionNanos(), () -> node.status().lastIndex());
+    Quarantine quarantine = new Quarantine(name, settings.self(), machine, replay, finding, store);
+    DivergenceCheck check = new DivergenceCheck(this, node, machine, replay, quarantine, setAside);
     checks.put(group, check);
     machine.comparisonState().observe(check);
-    node.addListener(status -> check.onChange());
-    var _ = node.stopped().whenComplete((done, failure) -> checks.remove(group, check));
+    node.addListener(status -> check.wake());
+    var _ =
+        node.stopped()
+            .whenComplete((done, failure) -> {
+              checks.remove(group, check);
+              check.wakeWaiting();
+            });
     return check;
+  }
+
+  /**
+   * Watches a state machine that is about to be restored from an archive, unless the comparisons are off.
+   *
+   * @param lastIndex the entry at which the restore ends
+   */
+  public Optional<RestoreCheck> watchRestore(String name, StateMachine<?> machine, long lastIndex) {
+    return machine instanceof SessionStateMachine<?> sessions && settings.comparesReplicas()
+        ? Optional.of(
+            new RestoreCheck(
+                name,
+                sessions,
+                new ReplayCheck(sessions, runtime, electionNanos(), () -> lastIndex)))
+        : Optional.empty();
   }
 
   /** Returns the check of a running replica. Witnesses and the metadata group have none. */
@@ -106,7 +126,7 @@ public final class DivergenceChecks implements AutoCloseable {
 
   private boolean hasDivergedState(GroupMessage sent) {
     return sent.message() instanceof Message.InstallSnapshotRequest
-        && of(sent.group().value()).filter(DivergenceCheck::isQuarantined).isPresent();
+        && of(sent.group().value()).filter(DivergenceCheck::withholdsSnapshots).isPresent();
   }
 
   private void tick() {
@@ -129,7 +149,7 @@ public final class DivergenceChecks implements AutoCloseable {
    * Prepares the replicas for closing, so that a finished comparison of digests or a snapshot covers every result that they have
    * sent to clients. They serve no clients afterwards. Blocks.
    */
-  public void recordAnswers(RaftRuntime runtime) {
+  public void recordAnswers() {
     runtime.awaitQuietly(
         onAll(DivergenceCheck::compareBeforeClose), Duration.ofNanos(electionNanos()));
     boolean isDisputed = checks.values().stream().anyMatch(DivergenceCheck::isDisputed);

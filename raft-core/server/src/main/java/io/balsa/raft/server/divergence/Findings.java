@@ -1,7 +1,6 @@
 package io.balsa.raft.server.divergence;
 
 import io.balsa.raft.comparison.Comparison.Entries;
-import io.balsa.raft.model.NodeId;
 
 /** The texts that tell operators about a divergence. */
 record Findings(String group, String machineClass) {
@@ -23,10 +22,16 @@ record Findings(String group, String machineClass) {
                 group));
   }
 
-  String lostHistory(NodeId winner, Entries entries) {
-    return ("%s no longer computes on any replica what it has computed in the log entries %d to %d, so acknowledged commands may have other effects now."
-            + " The group continues with the state of %s. %s. Check the data. To accept it, call RaftAdmin.repairGroup(\"%s\")")
-        .formatted(
-            machineClass, entries.fromIndex(), entries.throughIndex(), winner, CAUSES, group);
+  String lostHistory() {
+    return ("%s no longer computes on any replica what the group has acknowledged, so the group serves nothing. %s."
+            + " Start all hosts with the former release. To accept the new state instead, call RaftAdmin.repairGroup(\"%s\")")
+        .formatted(machineClass, CAUSES, group);
+  }
+
+  String contradictedArchive(Entries entries) {
+    return ("%s doesn't compute what %s has acknowledged in the archived entries %d to %d. %s."
+            + " Restore with the release that has answered them, or choose another moment."
+            + " To accept the difference, restore while all hosts have compareReplicas(false)")
+        .formatted(machineClass, group, entries.fromIndex(), entries.throughIndex(), CAUSES);
   }
 }

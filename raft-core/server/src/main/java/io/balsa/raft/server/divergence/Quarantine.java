@@ -20,20 +20,26 @@ import org.slf4j.LoggerFactory;
 final class Quarantine {
   private static final Logger log = LoggerFactory.getLogger(Quarantine.class);
 
+  /** What the comparisons since the replica's start have found. */
+  private sealed interface State {
+    /** Nothing yet. A divergence would be blamed on this start. */
+    record Unjudged() implements State {}
+
+    /** Nothing yet, but the replica had diverged before this start. */
+    record Recalled(Finding finding) implements State {}
+
+    /** @param isCompared false if only the replay has found it, so that the other replicas may still turn out to agree */
+    record Diverged(Finding finding, boolean isCompared) implements State {}
+
+    record Agreed() implements State {}
+  }
+
   final Findings findings;
   private final NodeId self;
   private final Consumer<Optional<Finding>> store;
 
-  private volatile Optional<Finding> finding;
-
-  /** Whether any comparison of this replica with its group has had an outcome since the replica started. */
-  private volatile boolean isCompared;
-
-  /**
-   * Whether a divergence would be blamed on this start: true until the replica first agrees, unless it had already diverged in
-   * service before the start.
-   */
-  private volatile boolean isOnProbation;
+  private final ReplayCheck replay;
+  private volatile State state;
 
   /**
    * How far this replica's state is trusted. It gains this {@link Standing} by matching the group's agreed digest, or inherits it
@@ -50,27 +56,30 @@ final class Quarantine {
   /** True from the loading of a state until the replica's digest next matches the one that its group agrees on. */
   private boolean isNewlyLoaded;
 
+  private boolean wasSavedInAgreement;
   private long agreedRound;
-  private boolean isLogged;
 
   Quarantine(
       String group,
       NodeId self,
       SessionStateMachine<?> machine,
+      ReplayCheck replay,
       Optional<Finding> finding,
       Consumer<Optional<Finding>> store) {
     this.findings = new Findings(group, machine.describeClass());
     this.self = self;
-    this.finding = finding;
+    this.replay = replay;
     this.store = store;
-    this.isOnProbation = finding.isEmpty() || finding.get().kind().isAtStart();
+    this.state = finding.<State>map(State.Recalled::new).orElseGet(State.Unjudged::new);
     onLoaded(machine.comparisonState().comparison(), machine.comparisonState().loaded());
   }
 
-  /** Returns whether the replica is quarantined, so that it must neither answer clients nor send snapshots. */
+  /** Returns whether the replica is quarantined, so that it must neither answer clients, nor save or send its state. */
   boolean holds(Comparison now) {
-    return finding.isPresent()
+    return finding().isPresent()
         || now.contradiction().isPresent()
+        || replay.contradiction().isPresent()
+        || !now.loss().isEmpty()
         || now.diverged().contains(self)
         || hasReplayedDispute(now);
   }
@@ -80,21 +89,32 @@ final class Quarantine {
   }
 
   Optional<Finding> finding() {
-    return finding;
+    return switch (state) {
+      case State.Recalled recalled -> Optional.of(recalled.finding());
+      case State.Diverged diverged -> Optional.of(diverged.finding());
+      case State.Unjudged _, State.Agreed _ -> Optional.empty();
+    };
   }
 
+  /** Returns whether any comparison of this replica with its group has had an outcome since the replica started. */
   boolean isCompared() {
-    return isCompared;
+    return switch (state) {
+      case State.Unjudged _, State.Recalled _ -> false;
+      case State.Diverged diverged -> diverged.isCompared();
+      case State.Agreed _ -> true;
+    };
   }
 
-  /**
-   * Returns whether this start may have made the replica diverge. Not if other replicas have diverged too, because a rolling
-   * upgrade halts at its first host.
-   */
-  boolean mayBeBrokenByStart(Comparison now) {
-    return isOnProbation
-        && (finding.isEmpty()
-            || (now.loss().isEmpty() && now.diverged().stream().allMatch(self::equals)));
+  /** Returns whether a divergence is blamed on a start: until the replica first agrees, unless it had diverged in service. */
+  boolean isOnProbation() {
+    return !(state instanceof State.Agreed)
+        && finding().map(found -> found.kind().isAtStart()).orElse(true);
+  }
+
+  /** Returns whether this start's replay has computed correctly what an earlier start got wrong, as after a return to the former release. */
+  private boolean isRefuted() {
+    return state instanceof State.Recalled(Finding finding)
+        && (finding.kind().isInResults() || replay.hasReproducedState());
   }
 
   Standing standing(Comparison now, Membership members) {
@@ -103,30 +123,37 @@ final class Quarantine {
     boolean isListed = now.diverged().contains(self) && members.voters().size() > 1;
     if (isContradicted(now)) {
       return Standing.CONTRADICTED;
-    } else if (finding.isPresent() || isListed) {
+    } else if ((finding().isPresent() || isListed) && !isRefuted()) {
       return Standing.SUSPECT;
     } else if (hasReplayedDispute(now)) {
       return Standing.REPLAYED;
+    } else if (earned.hasAgreed() || !now.diverged().isEmpty()) {
+      return earned;
     }
-    // The trust (standing) that a replica inherits from a loaded snapshot counts only in a diverged
-    // group, because only such a group takes snapshots of the results that clients have seen.
-    return earned.hasAgreed() || !now.diverged().isEmpty() ? earned : Standing.LOADED;
+    // Without a divergence, snapshots don't count their results. One that an agreeing replica took
+    // after the last command still has what clients have seen, unlike a replay.
+    return wasSavedInAgreement && replay.wasOnlyLoaded(now)
+        ? Standing.loadedWith(1)
+        : Standing.LOADED;
   }
 
   /**
-   * Returns whether this replica's results contradict a verdict, the leader's decision on which digest is correct. For a replica
+   * Returns whether this replica's results or replayed state contradict a verdict, the leader's decision on which digest is correct. For a replica
    * that has agreed before and kept running, a provisional verdict counts only once its own report was considered.
    */
   private boolean isContradicted(Comparison now) {
     boolean mayObject = earned.hasAgreed() && !now.diverged().contains(self);
-    return now.contradiction()
-        .filter(since -> !mayObject || since.throughIndex() <= now.decidedRound())
-        .isPresent();
+    return replay.contradiction().isPresent()
+        || now.contradiction()
+            .filter(since -> !mayObject || since.throughIndex() <= now.decidedRound())
+            .isPresent();
   }
 
   /** Returns the range of entries in which the replica has diverged, if it has. */
-  Entries suspects(Comparison now) {
-    return now.contradiction().orElseGet(() -> new Entries(agreedRound + 1, now.round()));
+  private Entries suspects(Comparison now) {
+    return now.contradiction()
+        .or(replay::contradiction)
+        .orElseGet(() -> new Entries(agreedRound + 1, now.round()));
   }
 
   Standing earned() {
@@ -145,6 +172,7 @@ final class Quarantine {
     } else {
       earned = Standing.loadedWith(summary.resultCount());
     }
+    wasSavedInAgreement = summary.standing().hasAgreed();
     isNewlyLoaded = true;
     loadedDispute = loaded.disputedAt();
     agreedRound = loaded.decidedRound();
@@ -161,38 +189,39 @@ final class Quarantine {
             .filter(verdict -> !isUnheard && own.filter(verdict::isInconclusive).isEmpty())
             .flatMap(verdict -> own.map(verdict::matches));
     if (isContradicted(now) || !agrees.orElse(true)) {
-      impose(now);
-      isCompared = isCompared || agrees.isPresent();
+      impose(now, isCompared() || agrees.isPresent());
     } else if (agrees.isPresent() && !now.diverged().contains(self)) {
       boolean isCleared = now.clears(self, own.orElseThrow());
-      if (isCleared || finding.isEmpty()) {
+      if (isCleared || finding().isEmpty()) {
         lift(now, isCleared ? now.standingOfVerdict() : Standing.agreedSince(now.round()));
       }
     }
   }
 
-  private void impose(Comparison now) {
+  private void impose(Comparison now, boolean isCompared) {
     earned = Standing.LOADED;
-    if (finding.isEmpty()) {
-      Finding.Kind kind = Finding.Kind.of(now.contradiction().isPresent(), isOnProbation);
-      finding = Optional.of(findings.diverged(kind, suspects(now)));
-      store.accept(finding);
+    if (state instanceof State.Diverged known) {
+      state = new State.Diverged(known.finding(), isCompared);
+      return;
     }
-    if (!isLogged) {
-      isLogged = true;
-      log.error(
-          "{}: its replica of {} has diverged",
-          self,
-          findings.group(),
-          new DivergenceException(finding.orElseThrow().text()));
+    Finding.Kind kind = Finding.Kind.of(now.contradiction().isPresent(), isOnProbation());
+    Optional<Finding> recalled = finding().filter(earlier -> earlier.kind() == kind);
+    Finding finding = recalled.orElseGet(() -> findings.diverged(kind, suspects(now)));
+    state = new State.Diverged(finding, isCompared);
+    if (recalled.isEmpty()) {
+      store.accept(Optional.of(finding));
     }
+    log.error(
+        "{}: its replica of {} has diverged",
+        self,
+        findings.group(),
+        new DivergenceException(finding.text()));
   }
 
   /** Ends the quarantine, because the replica agrees with its group, or there is nothing to compare. */
   void lift(Comparison now, Standing standing) {
-    if (finding.isPresent()) {
-      finding = Optional.empty();
-      store.accept(finding);
+    if (finding().isPresent()) {
+      store.accept(Optional.empty());
       log.info("{}: its replica of {} serves again", self, findings.group());
     }
     if (standing.equals(Standing.CONFIRMED)) {
@@ -200,8 +229,6 @@ final class Quarantine {
     }
     earned = earned.orBetter(standing);
     isNewlyLoaded = false;
-    isOnProbation = false;
-    isCompared = true;
-    isLogged = false;
+    state = new State.Agreed();
   }
 }

@@ -1,7 +1,9 @@
 package io.balsa.raft.server.divergence;
 
+import io.balsa.raft.NodeStatus;
 import io.balsa.raft.comparison.Comparison;
 import io.balsa.raft.comparison.ComparisonCommand.Report;
+import io.balsa.raft.comparison.ReplicaDigest;
 import io.balsa.raft.comparison.Standing;
 import io.balsa.raft.model.NodeId;
 import java.util.Arrays;
@@ -21,19 +23,62 @@ import java.util.stream.Stream;
  * @param voters the voters with data
  */
 record VerdictRule(Comparison round, Set<NodeId> voters, NodeId leader) {
+  static VerdictRule of(Comparison round, NodeStatus status) {
+    return new VerdictRule(round, dataVoters(status), status.leader().orElse(status.self()));
+  }
+
+  static Set<NodeId> dataVoters(NodeStatus status) {
+    Set<NodeId> voters = new TreeSet<>(status.membership().voters());
+    voters.removeAll(status.membership().witnesses());
+    return voters;
+  }
+
+  /** Returns whether a replica has reported the digest that the round has declared correct. */
+  static boolean hasAgreed(Comparison round, NodeId replica) {
+    Report report = round.reports().get(replica);
+    return report != null
+        && round.loss().isEmpty()
+        && round.verdict().filter(report.digest()::matches).isPresent()
+        && !round.diverged().contains(replica);
+  }
+
   /**
-   * Returns the report whose digest counts as the group's correct one, or empty to wait for further reports.
+   * Returns the report whose digest counts as the group's correct one, or empty if there is none yet. A diverged replica wins only if
+   * an administrator has chosen it. Until then, the round stays open, so that the log's last verdict still describes the history.
    *
    * @param isLate whether all running replicas should have reported by now
    */
   Optional<Report> winner(boolean isLate) {
-    Optional<Report> best =
-        reports().filter(report -> isChosen(report) || !hasMorePreciseTwin(report)).max(ranking());
-    // While reports are missing, accepts the best report only if it is certain to win, or the time
-    // is up. A diverged replica never wins then, because a silent replica may be the last one with
-    // the state that clients have seen.
-    return best.filter(
-        report -> missing().isEmpty() || (!losesHistory(report) && (isLate || isCertain(report))));
+    return best()
+        .filter(report ->
+            !losesHistory(report) && (missing().isEmpty() || isLate || isCertain(report)));
+  }
+
+  /** Returns whether all voters have reported, and none has the state that clients have seen. */
+  boolean isLost() {
+    return round.awaitsVerdict()
+        && missing().isEmpty()
+        && best().filter(this::losesHistory).isPresent();
+  }
+
+  boolean isUnanimous() {
+    return reports()
+        .allMatch(one -> reports().allMatch(other -> one.digest().matches(other.digest())));
+  }
+
+  /** Returns whether a majority of the voters has reported, and no report casts doubt on this digest. */
+  boolean seconds(ReplicaDigest own) {
+    return 2 * missing().size() < voters.size()
+        && reports()
+            .allMatch(report ->
+                report.standing().isAtLeast(Standing.LOADED)
+                    && (own.matches(report.digest()) || own.isInconclusive(report.digest())));
+  }
+
+  private Optional<Report> best() {
+    return reports()
+        .filter(report -> isChosen(report) || !hasMorePreciseTwin(report))
+        .max(ranking());
   }
 
   /** Returns the voters that haven't reported yet, if their reports could still overturn this winner. */
@@ -51,7 +96,7 @@ record VerdictRule(Comparison round, Set<NodeId> voters, NodeId leader) {
    * Returns whether choosing this report gives up the state that clients have seen: no replica with its digest can be trusted to
    * have that state, and no administrator has chosen it.
    */
-  boolean losesHistory(Report winner) {
+  private boolean losesHistory(Report winner) {
     // If a diverged replica has the same digest, a replica that has replayed the disputed commands
     // doesn't count as sound, because it may have repeated the same mistake.
     Standing needed =

@@ -14,6 +14,7 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.server.divergence.DivergenceCheck;
+import io.balsa.raft.server.divergence.RestoreCheck;
 import io.balsa.raft.server.metadata.GroupTags;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
@@ -72,9 +73,8 @@ final class Archives {
                   () -> GroupTags.target(node).filter(any -> !check.isQuarantined()),
                   () -> Bytes.EMPTY);
           // Archives a snapshot after a divergence, so that a restore doesn't replay the
-          // disputed commands. Not if all replicas have diverged: only a replay with the former
-          // release then brings the correct state back.
-          archiver.requireSnapshotFrom(() -> check.loss().isEmpty() ? check.disputedAt() : 0);
+          // disputed commands.
+          archiver.requireSnapshotFrom(check::disputedAt);
           archivers.put(name, archiver);
           var _ = node.stopped().whenComplete((done, failure) -> archivers.remove(name, archiver));
         });
@@ -208,6 +208,9 @@ final class Archives {
     GroupTag tag =
         GroupTag.newBuilder().setTimeline(parent.id()).setHistory(parent.history()).build();
     boolean isOwn = read(group.getName(), () -> isWrittenOnlyBy(cluster, archive.ownership()));
+    long lastIndex = read(group.getName(), () -> reader.lastIndex(moment));
+    Optional<RestoreCheck> check =
+        server.checks().watchRestore(group.getName(), machine, lastIndex);
     LogPoint restored =
         read(
             group.getName(),
@@ -219,12 +222,14 @@ final class Archives {
                     store,
                     snapshots,
                     GroupId.of(group.getId()),
-                    index ->
-                        first.withData(
-                            GroupTags.data(
-                                GroupTags.branch(tag, group.getTimeline(), index).toBuilder()
-                                    .setSucceeds(isOwn)
-                                    .build()))));
+                    index -> {
+                      check.ifPresent(RestoreCheck::requireAgreement);
+                      return first.withData(
+                          GroupTags.data(
+                              GroupTags.branch(tag, group.getTimeline(), index).toBuilder()
+                                  .setSucceeds(isOwn)
+                                  .build()));
+                    }));
     log.info(
         "{}: restored {} to entry {} of {}",
         server.name(),

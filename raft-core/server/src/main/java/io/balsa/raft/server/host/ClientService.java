@@ -87,7 +87,7 @@ final class ClientService implements ClientHandler, LocalServer {
   }
 
   Optional<RaftNode<?>> node(String group) {
-    return Optional.ofNullable(groups.get(group)).map(Served::node);
+    return Optional.ofNullable(groups.get(group)).map(served -> served.check().guardedNode());
   }
 
   @Override
@@ -149,7 +149,7 @@ final class ClientService implements ClientHandler, LocalServer {
     Served served = groups.get(request.group());
     return served == null || served.check().isQuarantined()
         ? CompletableFuture.completedFuture(Response.rejected(RejectReason.NOT_A_MEMBER))
-        : action.apply(served).thenCompose(served::whenSaved).thenApply(served::unlessQuarantined);
+        : action.apply(served).thenCompose(served::ifPermitted);
   }
 
   private static Outcome<Bytes> answer(Bytes body) {
@@ -198,20 +198,14 @@ final class ClientService implements ClientHandler, LocalServer {
           });
     }
 
-    CompletableFuture<Outcome<Bytes>> whenSaved(Outcome<Bytes> outcome) {
-      return check.hasUnsavedHistory()
-          ? check
-              .saveBeforeAnswer()
-              .thenApply(mayAnswer -> mayAnswer ? outcome : new Outcome.Unknown<>())
-          : CompletableFuture.completedFuture(outcome);
-    }
-
     /**
      * Replaces the outcome with "unknown" if the replica is now quarantined. The request may have waited for the very entry that
      * revealed the divergence.
      */
-    Outcome<Bytes> unlessQuarantined(Outcome<Bytes> outcome) {
-      return check.isQuarantined() ? new Outcome.Unknown<>() : outcome;
+    CompletableFuture<Outcome<Bytes>> ifPermitted(Outcome<Bytes> outcome) {
+      return check.mayAnswerNow()
+          ? CompletableFuture.completedFuture(outcome)
+          : check.mayAnswer().thenApply(mayAnswer -> mayAnswer ? outcome : new Outcome.Unknown<>());
     }
 
     Rank rank() {

@@ -7,6 +7,7 @@ import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.divergence.DivergenceCheck;
 import io.balsa.raft.server.divergence.Finding;
+import io.balsa.raft.server.divergence.Loss;
 import io.balsa.raft.server.problem.RefusedException;
 import io.balsa.raft.server.rpc.Obstacles;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
@@ -22,12 +23,16 @@ record DivergedReplicas(ServerContext server, Replicas replicas) {
     server
         .checks()
         .of(report.getGroup())
-        .ifPresent(check ->
-            report
-                .setComparing(check.isPending())
-                .setDivergence(check.finding().map(Finding::text).orElse(""))
-                .setLostHistory(check.loss())
-                .setCanRefill(check.canRefill()));
+        .ifPresent(check -> {
+          Optional<Loss> loss = check.loss();
+          report
+              .setComparing(check.isPending())
+              .setDivergence(
+                  check.finding().map(Finding::text).or(() -> loss.map(Loss::text)).orElse(""))
+              .setLostHistory(loss.map(Loss::text).orElse(""))
+              .setReplicasDiffer(loss.filter(Loss::replicasDiffer).isPresent())
+              .setCanRefill(check.canRefill());
+        });
   }
 
   void keep(AdminRequest.Replica request) {

@@ -227,7 +227,7 @@ public final class Host implements AutoCloseable {
     isClosing = true;
     archives.reads.close();
     flushArchives();
-    context.checks().recordAnswers(context.runtime());
+    context.checks().recordAnswers();
     lane.shutdown();
     context.host().close();
     lane.close();
@@ -262,7 +262,7 @@ public final class Host implements AutoCloseable {
       } else if (machine instanceof JobLeaseMachine) {
         isReserved = JobLeaseMachine::isAging;
       }
-      onOpen.accept(name, node);
+      onOpen.accept(name, check.guardedNode());
       service.add(
           name,
           node,

@@ -100,7 +100,7 @@ final class HostAgent {
     this.controller = controller;
     this.repairs = repairs;
     this.health = health;
-    this.snapshots = new RequestedSnapshots(server.name(), replicas, this::wakeForAll);
+    this.snapshots = new RequestedSnapshots(server, replicas, this::wakeForAll);
     this.lane = lane;
     this.restsUntil = server.runtime().nanoTime();
   }

@@ -1,7 +1,6 @@
 package io.balsa.raft.server.host;
 
 import io.balsa.raft.server.divergence.DivergenceCheck;
-import io.balsa.raft.server.divergence.Finding;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.Stops;
 import io.balsa.raft.server.problem.Cause;
@@ -74,6 +73,7 @@ final class ReplicaHealth {
     return unhealthy(metadata)
         .filter(group ->
             mayHaveDivergedAtStart(group)
+                || server.checks().of(group.getId()).flatMap(DivergenceCheck::loss).isPresent()
                 || (!replicas.isReady(group)
                     && (own.getReplaced() || holdsHostBack(withOwnStop(group)))))
         .findFirst()
@@ -112,10 +112,13 @@ final class ReplicaHealth {
     if (check == null) {
       return Optional.empty();
     }
-    return Stream.of(check.finding().map(Finding::text).orElse(""), check.loss())
-        .filter(text -> !text.isEmpty())
-        .findFirst()
-        .map(text -> Problem.of(Cause.REPLICA_DIVERGED).withDetail(text))
+    return check
+        .loss()
+        .map(loss -> Problem.of(Cause.HISTORY_LOST).withDetail(loss.text()))
+        .or(() ->
+            check
+                .finding()
+                .map(found -> Problem.of(Cause.REPLICA_DIVERGED).withDetail(found.text())))
         .or(() ->
             Optional.of(Problem.of(Cause.REPLICA_UNCOMPARED))
                 .filter(problem -> check.isPending() && replicas.isReady(group)));

@@ -1,6 +1,8 @@
 package io.balsa.raft.server.host;
 
 import io.balsa.raft.model.ReadFailedException;
+import io.balsa.raft.server.divergence.DivergenceCheck;
+import io.balsa.raft.server.divergence.DivergenceChecks;
 import io.balsa.raft.server.rpc.Failures;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import java.util.HashMap;
@@ -14,6 +16,7 @@ final class RequestedSnapshots {
   private static final int FAILURE_CHARS_MAX = 300;
 
   private final String self;
+  private final DivergenceChecks checks;
   private final Replicas replicas;
   private final Runnable onDone;
   private final Map<Long, Attempt> attempts = new HashMap<>();
@@ -25,8 +28,9 @@ final class RequestedSnapshots {
    */
   private record Attempt(long request, CompletableFuture<String> failure) {}
 
-  RequestedSnapshots(String self, Replicas replicas, Runnable onDone) {
-    this.self = self;
+  RequestedSnapshots(ServerContext server, Replicas replicas, Runnable onDone) {
+    this.self = server.name();
+    this.checks = server.checks();
     this.replicas = replicas;
     this.onDone = onDone;
   }
@@ -72,12 +76,26 @@ final class RequestedSnapshots {
     return failure == null ? "" : Failures.unwrap(failure).toString();
   }
 
+  private CompletableFuture<Void> requireTrusted(long group) {
+    return checks
+        .of(group)
+        .map(DivergenceCheck::whenTrusted)
+        .orElseGet(() -> CompletableFuture.completedFuture(true))
+        .thenAccept(isTrusted -> {
+          if (!isTrusted) {
+            throw new IllegalStateException(
+                "its replica has diverged, or hasn't been compared yet");
+          }
+        });
+  }
+
   private CompletableFuture<String> take(long group) {
     return Optional.ofNullable(replicas.get(group))
         .flatMap(Replica::node)
         .map(node ->
             node.readBarrier()
-                .thenCompose(index -> node.takeSnapshot())
+                .thenCompose(_ -> requireTrusted(group))
+                .thenCompose(_ -> node.takeSnapshot())
                 .handle((index, failure) -> describe(failure)))
         .orElseGet(() -> CompletableFuture.completedFuture("it has no running replica"));
   }

@@ -200,22 +200,6 @@ final class DivergenceTest extends DivergingAccounts {
   }
 
   @Test
-  void groupThatLosesItsHistoryEverywhereSaysSoAndServes() {
-    install();
-    withdraw();
-    restart(Code.CHANGED, "n1", "n2", "n3");
-    idle();
-    assertThat(servers.admin().status().pending().toString()).contains("no longer computes");
-    assertAllHostsServe(100);
-
-    for (String host : Servers.FIRST) {
-      restart(Code.CORRECT, host);
-      idle();
-    }
-    assertRepairLeaves(70);
-  }
-
-  @Test
   void onlyAnAdministratorGivesUpASilentHistory() {
     release = Code.RANDOM;
     install();
@@ -265,14 +249,16 @@ final class DivergenceTest extends DivergingAccounts {
   void divergedReplicaSpreadsNothingAfterItsRestart() {
     effect = Effect.STATE;
     install();
-    servers.crash("n3");
-    withdraw();
     restart(Code.CHANGED, "n1");
+    servers.awaitReady();
+    servers.admin().transferLeadership(GROUP, "n2");
     idle();
-    world.join(node("n1").compactLog(node("n1").status().appliedIndex()));
+    servers.crash("n3");
+    servers.add(GROUP, -30);
+    world.join(node("n1").compactLog(world.join(node("n1").readBarrier()))); // before the verdict
     idle();
-    servers.add(GROUP, 30); // Only a later write makes the compaction durable.
-    withdraw();
+    servers.add(GROUP, 1); // Only a later write makes the compaction durable.
+    idle();
     servers.crash("n2");
     restart(Code.CORRECT, "n1");
     servers.start("n3");
@@ -280,11 +266,12 @@ final class DivergenceTest extends DivergingAccounts {
     idle();
 
     assertThat(node("n1").status().firstIndex()).isGreaterThan(1);
-    assertThat(read).isNotDone();
+    assertThat(totalOn("n1")).isEqualTo(101);
+    assertThat(world.join(read).getLong(0)).as("the older state of n3").isEqualTo(100);
     assertThat(node("n3").status().firstIndex()).as("n3 has installed no snapshot").isOne();
     servers.start("n2");
     idle();
-    assertRepairLeaves(70);
+    assertRepairLeaves(71);
   }
 
   /** After the restart, n1 leads. It can't commit the verdict again before n3 has caught up, which needs a snapshot. */
@@ -496,7 +483,7 @@ final class DivergenceTest extends DivergingAccounts {
         .hasMessageContaining("Name the one to give up");
     assertThat(servers.admin().recover(List.of("n2", "n3", "n4", "n5"))).contains(GROUP);
     idle();
-    assertThat(totalOn(leader())).isEqualTo(101);
+    assertThat(servers.add(GROUP, 1)).as("a correct host has replayed the log of n1").isEqualTo(72);
   }
 
   @Test

@@ -32,6 +32,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 
@@ -216,6 +217,19 @@ abstract class DivergingAccounts {
       releases.put(host, code);
       servers.start(host);
     }
+  }
+
+  void close(String... hosts) {
+    Stream.of(hosts).map(this::startToClose).toList().forEach(world::join);
+  }
+
+  CompletableFuture<Boolean> startToClose(String host) {
+    return servers.on(
+        host,
+        server -> {
+          server.close();
+          return true;
+        });
   }
 
   RaftNode<?> node(String host) {

@@ -7,8 +7,6 @@ import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,10 +17,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class SurvivingHistoryTest extends DivergingAccounts {
   @Test
   void olderProvisionalAgreementOutweighsAYoungerMajority() {
-    installWithdrawn();
+    effect = Effect.STATE;
+    install();
     servers.crash("n1");
     restart(Code.CORRECT, "n2", "n3");
     idle();
+    withdrawWithoutVerdict();
     cutOffN3();
     restart(Code.CHANGED, "n1", "n2");
     idle();
@@ -36,7 +36,10 @@ final class SurvivingHistoryTest extends DivergingAccounts {
 
   @Test
   void snapshotOfRestartedReplicasSetsTheHistoryAside() throws IOException {
-    installWithdrawn();
+    effect = Effect.STATE;
+    install();
+    idle();
+    withdrawWithoutVerdict();
     cutOffN3();
     restart(Code.CHANGED, "n1", "n2");
     compactWithoutN3();
@@ -103,8 +106,7 @@ final class SurvivingHistoryTest extends DivergingAccounts {
     restart(Code.CHANGED, "n1", "n2", "n3");
     idle();
 
-    assertThat(alarms).isNotEmpty();
-    servers.admin().repairGroup(GROUP, "n3");
+    assertThat(diverged()).containsExactly("n1", "n2");
     assertAllHostsServe(70);
   }
 
@@ -148,6 +150,12 @@ final class SurvivingHistoryTest extends DivergingAccounts {
     withdraw();
   }
 
+  /** A replay can't check itself against a verdict on this command, if its hosts crash now. */
+  private void withdrawWithoutVerdict() {
+    servers.add(GROUP, -30);
+    world.join(node("n3").readBarrier());
+  }
+
   private void cutOffN3() {
     servers.network.cut(LinkSets.between(List.of("n3"), Servers.FIRST), 3600 * World.SECOND);
   }
@@ -164,18 +172,5 @@ final class SurvivingHistoryTest extends DivergingAccounts {
       world.join(node(host).compactLog(node(host).status().appliedIndex()));
     }
     idle();
-  }
-
-  private void close(String... hosts) {
-    Stream.of(hosts).map(this::startToClose).toList().forEach(world::join);
-  }
-
-  private CompletableFuture<Boolean> startToClose(String host) {
-    return servers.on(
-        host,
-        server -> {
-          server.close();
-          return true;
-        });
   }
 }
