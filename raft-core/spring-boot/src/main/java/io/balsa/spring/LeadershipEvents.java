@@ -67,6 +67,10 @@ final class LeadershipEvents implements SmartLifecycle {
   private void grant(Leadership leadership) {
     try {
       context.publishEvent(new OnGrantedEvent(this, leadership, leadership.role()));
+    } catch (RuntimeException e) {
+      // Keeps the role, as Spring Integration's initiators do. The listener would fail on the next
+      // instance too, and the other listeners would be started and stopped without end.
+      log.error("a listener has failed at the grant of the role {}", leadership.role(), e);
     } finally {
       var _ = leadership.ended().thenRun(() -> revoke(leadership));
     }

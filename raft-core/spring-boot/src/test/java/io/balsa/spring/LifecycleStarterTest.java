@@ -142,6 +142,27 @@ final class LifecycleStarterTest {
   }
 
   @Test
+  void roleIsKeptIfAListenerOfItsGrantFails() throws Exception {
+    CompletableFuture<OnGrantedEvent> grant = new CompletableFuture<>();
+    ApplicationListener<ApplicationEvent> failing =
+        event -> {
+          if (event instanceof OnGrantedEvent granted) {
+            grant.complete(granted);
+            throw new IllegalStateException("expected by the test");
+          } else if (event instanceof OnRevokedEvent) {
+            entered.complete(null);
+          }
+        };
+    try (var _ = start(failing)) {
+      var role = grant.get().getContext();
+      assertThat(entered).failsWithin(Duration.ofMillis(300));
+      assertThat(role.isLeader()).isTrue();
+      role.yield();
+      entered.get();
+    }
+  }
+
+  @Test
   void interruptLeavesNoJobLocked() {
     try (var context = start(event -> {})) {
       LockProvider jobs = context.getBean(LockProvider.class);
