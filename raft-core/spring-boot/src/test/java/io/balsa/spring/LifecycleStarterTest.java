@@ -90,7 +90,8 @@ final class LifecycleStarterTest {
 
       Health health = requireNonNull(context.getBean(HealthIndicator.class).health());
       assertThat(health.getStatus()).isEqualTo(Status.UP);
-      assertThat(health.getDetails().toString()).contains("its replica of own has stopped");
+      assertThat(health.getDetails().toString())
+          .containsPattern("replica of own on \\S+ has stopped");
       assertThat(context.getBean(ApplicationAvailability.class).getLivenessState())
           .isEqualTo(LivenessState.CORRECT);
     }

@@ -7,6 +7,7 @@ import io.balsa.raft.objects.ReplicatedObject;
 import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.session.SessionListener;
 import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.spi.Digests;
@@ -22,6 +23,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /** The short fragments of the library's guide, with enough context to compile. {@link CodeBlocksTest} looks them up here. */
@@ -93,6 +95,16 @@ final class GuideFragments {
   void useTls(RaftServer.Builder server, RaftClient.Builder client, TlsSettings settings) {
     server.network(NettyNetwork.tls(ReloadingTls.load(settings), PeerIdentity.commonName()));
     client.network(NettyNetwork.tls(ReloadingTls.load(settings)));
+  }
+
+  void react(RaftAdmin admin, Consumer<String> startHost, Consumer<String> alert) {
+    for (Problem problem : admin.status().diagnosis()) {
+      switch (problem.cause()) {
+        case HOST_DOWN -> problem.hosts().forEach(startHost);
+        case GROUP_MOVING, REPLICAS_BEHIND, UNBALANCED -> {} // These end by themselves.
+        default -> alert.accept(problem.toString());
+      }
+    }
   }
 
   void drain(RaftClient client) {

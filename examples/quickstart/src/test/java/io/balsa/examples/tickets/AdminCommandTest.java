@@ -35,6 +35,7 @@ class AdminCommandTest {
             .allowLocalAdministration()
             .start()) {
       assertThat(json(3).get("pending").getAsString()).contains("belongs to no cluster");
+      assertThat(json(3).get("diagnosis").toString()).contains("\"cause\":\"NO_HOST_ANSWERS\"");
       run(0, "SEEDS bootstrap");
       long cluster = server.identity().cluster();
       run(0, "SEEDS bootstrap");
@@ -47,7 +48,7 @@ class AdminCommandTest {
           .isEqualTo(
               "{'name':'own','places':['n1'],'ready':['n1'],'leader':'n1','deletedAt':null,"
                   .concat("'versions':{'finalized':0,'members':{}},")
-                  .concat("'pinnedLeader':null,'health':'HEALTHY','problems':[]}")
+                  .concat("'pinnedLeader':null,'health':'HEALTHY','problems':[],'diagnosis':[]}")
                   .replace('\'', '"'));
       run(0, "SEEDS transfer-leadership own n1");
       run(0, "SEEDS drain n1");
@@ -57,7 +58,7 @@ class AdminCommandTest {
       assertThat(run(0, "SEEDS snapshot own")).contains("done");
       assertThat(run(0, "SEEDS status")).doesNotContain("drained", "pinned");
       assertThat(run(1, "SEEDS release-name own")).contains("no deleted group");
-      assertThat(run(1, "SEEDS remove-host n9")).contains("Nothing was changed");
+      assertThat(run(1, "SEEDS remove-host n9")).contains("Nothing was changed (NO_SUCH_HOST)");
       run(0, "SEEDS set-replicas --group=own 1");
       run(0, "SEEDS repair-group own");
       assertThat(run(0, "SEEDS recover")).contains("recovered: []");

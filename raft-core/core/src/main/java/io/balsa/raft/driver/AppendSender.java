@@ -139,7 +139,7 @@ final class AppendSender {
         executors.logReads().nextStep();
       }
     } catch (RuntimeException | Error e) {
-      host.failStop().fail(group + ": can't read the log", e);
+      host.failStop().fail(host.names().of(group) + ": can't read the log", e);
     } finally {
       executors.logReads().end();
     }

@@ -10,10 +10,10 @@ import io.balsa.raft.spi.StateMachine;
 import java.util.List;
 
 /** Explains to an operator why a replica has stopped after an exception in its state machine. */
-record ApplyFailure(GroupId group, StateMachine<?> stateMachine, Throwable cause) {
+record ApplyFailure(GroupId id, String group, StateMachine<?> stateMachine, Throwable cause) {
 
   /** Describes an exception that occurred while the state machine restored a snapshot. */
-  static String describeRestore(GroupId group, SnapshotMeta snapshot, Throwable cause) {
+  static String describeRestore(String group, SnapshotMeta snapshot, Throwable cause) {
     return cause instanceof InvalidConfigException
         ? group + ": " + cause.getMessage()
         : group + ": can't restore the snapshot that ends at " + snapshot.last();
@@ -51,7 +51,7 @@ record ApplyFailure(GroupId group, StateMachine<?> stateMachine, Throwable cause
         + " drop the command: stop all replicas, and start each of them with -D"
         + SkippedEntries.PROPERTY
         + "="
-        + SkippedEntries.format(group, failed);
+        + SkippedEntries.format(id, failed);
   }
 
   /** Returns whether the state machine is known to use the default {@code applyAll}, which applies commands one by one. */

@@ -1,7 +1,6 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.model.Entry;
-import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.spi.NodeLog;
 import java.time.Instant;
@@ -11,10 +10,10 @@ final class ClockSkewLog {
 
   private final NodeLog log;
   private final HostContext host;
-  private final GroupId group;
+  private final String group;
   private long warnedTerm;
 
-  ClockSkewLog(HostContext host, GroupId group) {
+  ClockSkewLog(HostContext host, String group) {
     this.log = host.names().log(ClockSkewLog.class);
     this.host = host;
     this.group = group;

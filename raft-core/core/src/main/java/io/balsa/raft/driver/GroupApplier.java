@@ -54,6 +54,7 @@ final class GroupApplier<R> {
   private static final long BATCH_BYTES_MAX = 128L << 10;
 
   private final GroupId group;
+  private final String name;
   private final StateMachine<R> stateMachine;
   private final LogView log;
   private final ApplyQueue applyQueue;
@@ -145,6 +146,7 @@ final class GroupApplier<R> {
       LongSupplier firstIndex,
       SnapshotMeta start) {
     this.group = context.group();
+    this.name = context.name();
     this.stateMachine = context.stateMachine();
     this.log = context.log();
     this.applyQueue = context.applyQueue();
@@ -387,7 +389,7 @@ final class GroupApplier<R> {
       } else if (entry.kind() == Entry.Kind.OMITTED && !(stateMachine instanceof WitnessState)) {
         stopped = true;
         failStop.fail(
-            group
+            name
                 + ": the log lacks the command "
                 + entry.id()
                 + ", because the membership lists this node as a witness. "
@@ -429,14 +431,16 @@ final class GroupApplier<R> {
       // An entry may have been skipped or only partly applied, so the state must not be used again.
       stopped = true;
       failStop.fail(
-          new ApplyFailure(group, stateMachine, e).describe(commands, results.size(), through), e);
+          new ApplyFailure(group, name, stateMachine, e)
+              .describe(commands, results.size(), through),
+          e);
     }
     if (isMeasured) {
       long nanos = runtime.nanoTime() - start;
       metrics.report(to -> to.onApplied(batch.size(), nanos));
     }
     if (isSkipped(batch)) {
-      logger.warn("{}: skipped the command {}: {}", group, through, SkippedEntries.REASON);
+      logger.warn("{}: skipped the command {}: {}", name, through, SkippedEntries.REASON);
       results.refuse(SkippedEntries.REASON);
     }
     if (stopped) {
@@ -470,7 +474,7 @@ final class GroupApplier<R> {
       compaction.start(meta());
     } catch (RuntimeException | Error e) {
       stopped = true;
-      failStop.fail(group + ": can't capture the state at " + applied, e);
+      failStop.fail(name + ": can't capture the state at " + applied, e);
     }
   }
 
@@ -503,7 +507,7 @@ final class GroupApplier<R> {
       return;
     } catch (IOException | RuntimeException | Error e) {
       stopped = true;
-      failStop.fail(ApplyFailure.describeRestore(group, meta, e), e);
+      failStop.fail(ApplyFailure.describeRestore(name, meta, e), e);
       return;
     }
     long nanos = runtime.nanoTime() - start;

@@ -35,7 +35,12 @@ record GroupContext<R>(
   /** Stops the host after a failure of its snapshot store. A damaged snapshot stops only its group. */
   void onSnapshotStoreFailure(String problem, Throwable cause) {
     boolean isDamage = DataCorruptionException.findIn(cause).isPresent();
-    (isDamage ? failStop : host.failStop()).fail(group + ": " + problem, cause);
+    (isDamage ? failStop : host.failStop()).fail(name() + ": " + problem, cause);
+  }
+
+  /** Returns the group's name for messages. */
+  String name() {
+    return host.names().of(group);
   }
 
   boolean isWitness() {

@@ -419,7 +419,10 @@ public final class GroupDriver<R> {
           task.run();
         } catch (RuntimeException | Error e) {
           log.error(
-              "{}: {}: a task before the end of the node has failed", status().self(), group(), e);
+              "{}: {}: a task before the end of the node has failed",
+              status().self(),
+              context.name(),
+              e);
         }
       }
     }
@@ -438,7 +441,7 @@ public final class GroupDriver<R> {
     }
     runClosingTasks();
     driver.prepareStop(List.of(this));
-    NodeStoppedException reason = new NodeStoppedException(context.group() + " was closed");
+    NodeStoppedException reason = new NodeStoppedException(context.name() + " was closed");
     stopReason.compareAndSet(null, reason); // No request may wait in the inbox behind the removal.
     awaitQuietly(driver.onLoop(loop -> loop.remove(eventHandler)));
     stop(reason);

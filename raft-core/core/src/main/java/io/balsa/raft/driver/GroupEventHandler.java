@@ -136,7 +136,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     this.appends = new AppendSender(context, echoes);
     this.kindCheck = new MemberKindCheck(context);
 
-    this.clockSkewLog = new ClockSkewLog(context.host(), context.group());
+    this.clockSkewLog = new ClockSkewLog(context.host(), context.name());
     this.transfers = new PendingTransfers();
     this.publishedStatus = publishedStatus;
     this.progress = new ProgressMonitor(context, core, applier);
@@ -369,7 +369,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       }
     } catch (DataCorruptionException e) {
       isDamaged = true;
-      context.failStop().fail(group() + ": " + e.getMessage(), e);
+      context.failStop().fail(context.name() + ": " + e.getMessage(), e);
     }
   }
 
@@ -385,7 +385,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
     if (current.isPresent() && now >= nextProblemLogAt) {
       nextProblemLogAt = now + TimeUnit.MINUTES.toNanos(1);
-      log.error("{}/{}: {}", context.host().self(), group(), current.get());
+      log.error("{}/{}: {}", context.host().self(), context.name(), current.get());
     }
   }
 
@@ -398,7 +398,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
         log.warn(
             "{}/{}: has missed too many elections to verify that the snapshot from {} includes its own entries through {}. It does, unless a disk was restored from an older copy",
             context.host().self(),
-            group(),
+            context.name(),
             received.from(),
             core.commitIndex());
       }
@@ -429,7 +429,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
               log.info(
                   "{}/{}: transferring the leadership to {}, because {}",
                   context.host().self(),
-                  group(),
+                  context.name(),
                   target,
                   core.transferReason()));
     }
@@ -563,7 +563,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       kindCheck.onMembership(membership);
       // Stops the group if its version is too new for the state machine. This happens before the
       // applier receives the entries or the snapshot of this iteration.
-      VersionGate.tooOld(group(), context.stateMachine(), membership)
+      VersionGate.tooOld(context.name(), context.stateMachine(), membership)
           .ifPresent(e -> context.failStop().fail(String.valueOf(e.getMessage()), e));
       knownToTransport = membership;
       mayHaveFormerPeers = true;

@@ -1,6 +1,5 @@
 package io.balsa.raft.driver;
 
-import io.balsa.raft.model.GroupId;
 import io.balsa.raft.spi.RaftMetrics;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -16,10 +15,10 @@ import org.slf4j.LoggerFactory;
 public final class GroupMetrics {
   private static final Logger log = LoggerFactory.getLogger(GroupMetrics.class);
 
-  private final GroupId group;
+  private final String group;
   private volatile @Nullable RaftMetrics target;
 
-  GroupMetrics(GroupId group) {
+  GroupMetrics(String group) {
     this.group = group;
   }
 

@@ -34,6 +34,7 @@ final class GroupStartup<R> {
   private final HostDriver driver;
   private final HostContext host;
   private final GroupId group;
+  private final String groupName;
   private final StateMachine<R> stateMachine;
   private final GroupSnapshots snapshots;
   private final ApplyQueue applyQueue;
@@ -43,6 +44,7 @@ final class GroupStartup<R> {
     this.driver = driver;
     this.host = host;
     this.group = group;
+    this.groupName = host.names().of(group);
     this.stateMachine = stateMachine;
     this.snapshots = new GroupSnapshots(group, host.snapshotStore());
     this.applyQueue = new ApplyQueue(host.applyThreads());
@@ -53,7 +55,7 @@ final class GroupStartup<R> {
 
     if (initial.contains(host.self()) && initial.isWitness(host.self()) != isWitness()) {
       throw new IllegalArgumentException(
-          group
+          groupName
               + ": the initial membership "
               + (isWitness() ? "doesn't list " : "lists ")
               + host.self()
@@ -82,7 +84,7 @@ final class GroupStartup<R> {
   private void checkHasData(SnapshotMeta stored) {
     if (!isWitness() && stored.membership().membership().isWitness(host.self())) {
       throw new DataCorruptionException(
-          group
+          groupName
               + ": this node has no data, because it was a witness. "
               + WitnessState.HOW_TO_CHANGE_KIND);
     }
@@ -103,7 +105,7 @@ final class GroupStartup<R> {
     GroupRecovery recovery =
         GroupRecovery.plan(group, restored, snapshots.latest(), lastApplied, initial);
     Membership latest = recovery.log().membershipAt(Long.MAX_VALUE).membership();
-    Optional<InvalidConfigException> tooOld = VersionGate.tooOld(group, stateMachine, latest);
+    Optional<InvalidConfigException> tooOld = VersionGate.tooOld(groupName, stateMachine, latest);
     if (tooOld.isPresent()) {
       throw tooOld.get();
     }
@@ -163,11 +165,11 @@ final class GroupStartup<R> {
             snapshots,
             applyQueue,
             new GroupExecutors(host),
-            new GroupMetrics(group),
+            new GroupMetrics(groupName),
             skipped,
             (description, cause) -> driver.failGroup(group, description, cause),
             inbox);
-    String name = host.self() + "/" + group;
+    String name = host.self() + "/" + groupName;
     PublishedStatus publishedStatus =
         new PublishedStatus(
             new StatusLog(name, host.names(), core.status(), host.now()),

@@ -249,7 +249,7 @@ public final class HostDriver implements AutoCloseable {
               storedGroups.delete(group);
               return true;
             });
-    log.info("{}: deleted its replica of {}", context.self(), group);
+    log.info("{}: deleted its replica of {}", context.self(), context.names().of(group));
   }
 
   /** Lends the stores to a task that recovers or restores a closed group; see {@link io.balsa.raft.RaftHost#useStores}. */

@@ -4,7 +4,6 @@ import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.library.RaftFailpoint;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
-import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.SnapshotMeta;
@@ -34,7 +33,7 @@ final class LogCompaction {
   /** The log's size is recorded this many times per {@code bytesMax}, which sets the precision of a compaction by size. */
   private static final int MARKS = 64;
 
-  private final GroupId group;
+  private final String group;
   private final StateMachine<?> stateMachine;
   private final GroupSnapshots snapshots;
   private final HostContext host;
@@ -76,7 +75,7 @@ final class LogCompaction {
   LogCompaction(GroupContext<?> context, long lastSnapshotIndex, AppliedBytes applied) {
     this.applied = applied;
     this.bytesMax = context.host().config().logBytesMax();
-    this.group = context.group();
+    this.group = context.name();
     this.stateMachine = context.stateMachine();
     this.snapshots = context.snapshots();
     this.host = context.host();

@@ -59,7 +59,7 @@ final class MemberKindCheck {
       log.error(
           "{}: {} was started as a {}, but the membership lists it as a {}. It can't take part in"
               + " the group. {}",
-          context.group(),
+          context.name(),
           self,
           context.isWitness() ? "witness" : "data member",
           context.isWitness() ? "data member" : "witness",

@@ -114,10 +114,10 @@ final class ProgressMonitor {
       log.warn(
           "{}/{}: {}. Until that changes, this node leads only if no other voter is better off. Check its disk and its load",
           context.host().self(),
-          context.group(),
+          context.name(),
           next.get());
     } else if (next.isEmpty() && last.isPresent()) {
-      log.info("{}/{}: continuing after {}", context.host().self(), context.group(), last.get());
+      log.info("{}/{}: continuing after {}", context.host().self(), context.name(), last.get());
     }
   }
 }

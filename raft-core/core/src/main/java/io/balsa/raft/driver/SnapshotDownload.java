@@ -100,7 +100,7 @@ final class SnapshotDownload {
         onIndexed.accept(local.fingerprints());
       }
     } catch (RuntimeException | Error e) {
-      context.failStop().fail(context.group() + ": can't prepare to receive a snapshot", e);
+      context.failStop().fail(context.name() + ": can't prepare to receive a snapshot", e);
     }
   }
 
@@ -160,7 +160,7 @@ final class SnapshotDownload {
     try {
       step.run();
     } catch (StorageException.Retryable e) {
-      log.warn("{}: can't clean up a received snapshot: {}", context.group(), e.getMessage());
+      log.warn("{}: can't clean up a received snapshot: {}", context.name(), e.getMessage());
     } catch (RuntimeException | Error e) {
       context.onSnapshotStoreFailure("can't clean up a received snapshot", e);
     }

@@ -168,7 +168,7 @@ final class SnapshotReceiver {
     if (silent != null && nowNanos >= nextDeadline()) {
       log.info(
           "{}: the snapshot transfer from {} has stopped; keeping the received part for {} minutes",
-          group,
+          host.names().of(group),
           silent.from,
           RetainedCaptures.RETENTION.toMinutes());
       writes.add(() -> {
@@ -275,7 +275,7 @@ final class SnapshotReceiver {
       if (!download.write(request)) {
         log.warn(
             "{}: local data doesn't match the snapshot from {}; requesting all of it",
-            group,
+            host.names().of(group),
             incoming.from);
         distrustsLocalData = true;
         fail(incoming, request);
@@ -303,7 +303,7 @@ final class SnapshotReceiver {
     if (e instanceof StorageException.Retryable) {
       log.warn(
           "{}: can't store a snapshot from {}: {}. Free up disk space if it is short; the leader will retry",
-          group,
+          host.names().of(group),
           incoming.from,
           e.getMessage());
       incoming.diskWasFull = true;

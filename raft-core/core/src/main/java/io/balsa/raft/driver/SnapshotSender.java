@@ -5,7 +5,6 @@ import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.library.RaftFailpoint;
 import io.balsa.raft.message.Message.InstallSnapshotResponse;
 import io.balsa.raft.model.DataCorruptionException;
-import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
@@ -232,7 +231,7 @@ final class SnapshotSender {
 
     private void report(Throwable failure) {
       NodeId peer = send.to();
-      GroupId group = context.group();
+      String group = context.name();
       if (failure instanceof StorageException.Retryable) {
         log.warn(
             "{}: can't send a snapshot to {}: out of disk space or file descriptors; retrying",

@@ -81,7 +81,7 @@ public final class StoredGroups {
     } catch (StorageException e) {
       // Stops the host: the replica must not be reopened while a power failure could bring its old
       // snapshot back.
-      host.failStop().fail(group + ": can't delete the snapshots", e);
+      host.failStop().fail(host.names().of(group) + ": can't delete the snapshots", e);
       throw e;
     }
   }

@@ -13,14 +13,14 @@ final class TransferProgress {
 
   private final NodeLog log;
   private final HostContext host;
-  private final GroupId group;
+  private final String group;
   private volatile Snapshot.Transfer current;
   private long nextLogAt = Long.MIN_VALUE;
 
   TransferProgress(HostContext host, GroupId group, NodeId from, NodeId to) {
     this.log = host.names().log(TransferProgress.class);
     this.host = host;
-    this.group = group;
+    this.group = host.names().of(group);
     this.current = new Snapshot.Transfer(from, to, 0, 0, 0);
   }
 

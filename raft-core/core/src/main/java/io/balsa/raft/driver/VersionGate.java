@@ -1,7 +1,6 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
@@ -49,7 +48,7 @@ public final class VersionGate<R> {
 
   /** Returns the failure of a state machine that is older than its group, and could misread the log or a snapshot. */
   static Optional<InvalidConfigException> tooOld(
-      GroupId group, StateMachine<?> stateMachine, Membership membership) {
+      String group, StateMachine<?> stateMachine, Membership membership) {
     if (stateMachine instanceof WitnessState || stateMachine.version() >= membership.version()) {
       return Optional.empty();
     }

@@ -7,7 +7,6 @@ import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Transport;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +62,8 @@ public final class MemoryNetwork implements Transport.Network {
               .findAny()
               .flatMap(MemoryTransport::clientHandler);
       if (handler.isEmpty()) {
-        return CompletableFuture.failedFuture(new ConnectException("no such host serves clients"));
+        return CompletableFuture.failedFuture(
+            new Transport.Dialer.NoListenerException("no such host serves clients"));
       }
       CompletableFuture<Bytes> response = new CompletableFuture<>();
       var timer =

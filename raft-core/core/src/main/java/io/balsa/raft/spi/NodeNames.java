@@ -1,8 +1,9 @@
 package io.balsa.raft.spi;
 
+import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Internal;
 
-/** The names by which operators know the nodes, where these differ from their ids. Thread-safe; never blocks. */
+/** The names by which operators know the nodes and groups, where these differ from their ids. Thread-safe; never blocks. */
 @Internal
 @FunctionalInterface
 public interface NodeNames {
@@ -14,6 +15,11 @@ public interface NodeNames {
    * from a peer.
    */
   String inText(String text);
+
+  /** Returns the name of a group for messages. Stores keep using its id. */
+  default String of(GroupId group) {
+    return group.toString();
+  }
 
   /** Returns a log for lines that mention nodes. */
   default NodeLog log(Class<?> source) {

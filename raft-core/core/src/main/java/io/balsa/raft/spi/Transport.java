@@ -6,6 +6,7 @@ import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
+import java.net.ConnectException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -160,10 +161,19 @@ public interface Transport extends AutoCloseable {
 
   /** The client's side of a transport, which connects to hosts on demand. Thread-safe; no method blocks. */
   interface Dialer extends AutoCloseable {
+    /** Reports that the endpoint's machine has refused the connection. Unlike a timeout, this shows that no host runs there. */
+    final class NoListenerException extends ConnectException {
+      private static final long serialVersionUID = 1L;
+
+      public NoListenerException(String message) {
+        super(message);
+      }
+    }
+
     /**
      * Sends a request to the {@link ClientHandler} of a host, at most once.
      *
-     * @return completes within the timeout, usually on an I/O thread. Fails with a {@link java.net.ConnectException} if
+     * @return completes within the timeout, usually on an I/O thread. Fails with a {@link ConnectException} if
      *     the request never reaches the handler, and with another {@link java.io.IOException} if it may
      */
     CompletableFuture<Bytes> request(String endpoint, Bytes request, Duration timeout);

@@ -1,10 +1,14 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.server.problem.AdminException;
+import io.balsa.raft.server.problem.OutcomeUnknownException;
+import io.balsa.raft.server.problem.Problem;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.util.List;
+import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.ParseResult;
@@ -49,6 +53,20 @@ public final class AdminCommand {
       throws Exception {
     if (e instanceof IllegalArgumentException || e instanceof InvalidConfigException) {
       return reportUsage(e, command);
+    } else if (e instanceof AdminException failure) {
+      command
+          .getErr()
+          .println(
+              e.getMessage()
+                  + " "
+                  + failure.problems().stream()
+                      .map(Problem::cause)
+                      .distinct()
+                      .map(Enum::name)
+                      .collect(Collectors.joining(", ", "(", ")")));
+      return e instanceof OutcomeUnknownException
+          ? AdminSubcommands.OUTCOME_UNKNOWN
+          : ExitCode.SOFTWARE;
     } else if (e instanceof IllegalStateException) {
       command.getErr().println(e.getMessage());
       return ExitCode.SOFTWARE;

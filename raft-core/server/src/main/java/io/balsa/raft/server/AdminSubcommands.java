@@ -26,15 +26,18 @@ import picocli.CommandLine.Parameters;
     exitCodeListHeading = "Exit codes:%n",
     exitCodeList = {
       "0:done",
-      "1:refused, or not finished in time",
+      "1:refused, or given up after the timeout; nothing was changed",
       "2:wrong usage",
       AdminSubcommands.NOT_READY + ":status found that the cluster isn't ready",
       AdminSubcommands.READY_WITH_PROBLEMS
-          + ":status found the cluster ready, but a group has failed, or the move of a replica was reverted"
+          + ":status found the cluster ready, but a group has failed, or the move of a replica was reverted",
+      AdminSubcommands.OUTCOME_UNKNOWN
+          + ":not finished, and may have taken effect; repeat the command"
     })
 final class AdminSubcommands {
   static final int NOT_READY = 3;
   static final int READY_WITH_PROBLEMS = 4;
+  static final int OUTCOME_UNKNOWN = 5;
   private static final String TIME_FORMAT = "For example, 2030-01-31T12:00:00Z.";
 
   private final PrintStream out;

@@ -6,6 +6,7 @@ import io.balsa.raft.server.admin.ClusterView;
 import io.balsa.raft.server.admin.ClusterView.Copy;
 import io.balsa.raft.server.admin.Diagnosis;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
@@ -44,6 +45,7 @@ public final class ClusterStatus {
     private final String endpoint;
     private final Optional<String> zone;
     private final boolean answers;
+    private final boolean isDown;
     private final boolean isWitness;
     private final boolean isLeaving;
     private final boolean isDrained;
@@ -53,6 +55,7 @@ public final class ClusterStatus {
       endpoint = host.getEndpoint();
       zone = nonEmpty(host.getZone());
       answers = view.reports().containsKey(name);
+      isDown = !answers && view.silenceOf(host).cause() == Cause.HOST_DOWN;
       isWitness = host.getWitness();
       isLeaving = host.getLeaving();
       isDrained = host.getDrained();
@@ -71,8 +74,14 @@ public final class ClusterStatus {
       return zone;
     }
 
+    /** Returns whether the host has answered the client, or another host that has asked for it. */
     public boolean answers() {
       return answers;
+    }
+
+    /** Returns whether another host has found that no process listens at its endpoint. A host that is merely silent may be running. */
+    public boolean isDown() {
+      return isDown;
     }
 
     public boolean isWitness() {
@@ -89,8 +98,9 @@ public final class ClusterStatus {
     }
 
     private List<String> toRow() {
+      String silence = isDown ? "down" : "silent";
       String state =
-          (answers ? "up" : "silent")
+          (answers ? "up" : silence)
               + (isWitness ? ", witness" : "")
               + (isLeaving ? ", leaving" : "")
               + (isDrained ? ", drained" : "");
@@ -304,7 +314,10 @@ public final class ClusterStatus {
             .formatted(HostIdentity.format(cluster), replicas, isReady() ? "ready" : "not ready");
     return String.join(
         "\n\n",
-        Stream.concat(Stream.of(summary), problems().stream()).collect(Collectors.joining("\n- ")),
+        Stream.concat(
+                Stream.of(summary),
+                diagnosis().stream().map(problem -> problem + " (" + problem.cause() + ")"))
+            .collect(Collectors.joining("\n- ")),
         table(hostRows),
         table(groupRows));
   }

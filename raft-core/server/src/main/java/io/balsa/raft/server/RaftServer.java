@@ -105,7 +105,7 @@ public final class RaftServer implements RaftService {
     return client.locks();
   }
 
-  /** Returns the cluster's administration API. Unlike a remote client, this server needs no permission to use it. */
+  /** Returns the cluster's administration API. Unlike a remote client, a host needs no permission to use it. */
   @Override
   public RaftAdmin admin() {
     return client.admin();
@@ -525,7 +525,7 @@ public final class RaftServer implements RaftService {
       seeds.values().forEach(dialer::checkEndpoint);
       ThreadRuntime own = runtime == null ? startup.add(new ThreadRuntime()) : null;
       RaftRuntime threads = Objects.requireNonNullElse(runtime, own);
-      Host host = startup.add(Host.open(settings, threads));
+      Host host = startup.add(Host.open(settings, threads, dialer));
       ClusterClient cluster =
           new ClusterClient(
               dialer, List.copyOf(seeds.values()), Optional.of(host.service()), timeout, threads);

@@ -2,6 +2,7 @@ package io.balsa.raft.server;
 
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership.Versions;
+import io.balsa.raft.server.problem.Problem;
 import java.io.StringWriter;
 import java.time.Instant;
 import java.util.List;
@@ -36,6 +37,7 @@ final class StatusJson {
     json.writeNumberProperty("replicas", status.replicas());
     json.writeBooleanProperty("isReady", status.isReady());
     writeStrings("pending", status.pending());
+    writeDiagnosis(status.diagnosis());
     json.writeArrayPropertyStart("hosts");
     for (ClusterStatus.Host host : status.hosts()) {
       writeHost(host);
@@ -55,6 +57,7 @@ final class StatusJson {
     json.writeStringProperty("endpoint", host.endpoint());
     json.writeStringProperty("zone", host.zone().orElse(null));
     json.writeBooleanProperty("answers", host.answers());
+    json.writeBooleanProperty("isDown", host.isDown());
     json.writeBooleanProperty("isWitness", host.isWitness());
     json.writeBooleanProperty("isLeaving", host.isLeaving());
     json.writeBooleanProperty("isDrained", host.isDrained());
@@ -72,7 +75,23 @@ final class StatusJson {
     json.writeStringProperty("pinnedLeader", group.pinnedLeader().orElse(null));
     json.writeStringProperty("health", group.health().name());
     writeStrings("problems", group.problems());
+    writeDiagnosis(group.diagnosis());
     json.writeEndObject();
+  }
+
+  private void writeDiagnosis(List<Problem> problems) {
+    json.writeArrayPropertyStart("diagnosis");
+    for (Problem problem : problems) {
+      json.writeStartObject();
+      json.writeStringProperty("cause", problem.cause().name());
+      writeStrings("hosts", problem.hosts());
+      json.writeStringProperty("group", problem.group().orElse(null));
+      writeStrings("endpoints", problem.endpoints());
+      json.writeStringProperty("detail", problem.detail());
+      json.writeStringProperty("sentence", problem.toString());
+      json.writeEndObject();
+    }
+    json.writeEndArray();
   }
 
   private void writeVersions(Versions versions) {

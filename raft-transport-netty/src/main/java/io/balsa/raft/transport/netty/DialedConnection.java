@@ -2,6 +2,7 @@ package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.Transport.ClientHandler;
+import io.balsa.raft.spi.Transport.Dialer.NoListenerException;
 import io.balsa.raft.transport.netty.tls.TlsFailures;
 import io.balsa.raft.transport.netty.wire.Frame;
 import io.balsa.raft.transport.netty.wire.FrameDecoder;
@@ -41,6 +42,7 @@ final class DialedConnection extends ChannelInboundHandlerAdapter {
   private final Map<CompletableFuture<Bytes>, Bytes> unsent = new LinkedHashMap<>();
   private final CompletableFuture<String> ended = new CompletableFuture<>();
   private @Nullable Channel admitted;
+  private boolean hasNoListener;
   private long lastId;
   private long bytes;
 
@@ -57,8 +59,7 @@ final class DialedConnection extends ChannelInboundHandlerAdapter {
     long size = request.size() + (long) InboundClient.OVERHEAD_BYTES;
     long buffered = admitted == null ? 0 : admitted.bytesBeforeWritable();
     if (ended.isDone() || Math.max(bytes, buffered) > BYTES_MAX - size) {
-      response.completeExceptionally(
-          new ConnectException(ended.getNow("too many requests are in flight")));
+      response.completeExceptionally(notSent(ended.getNow("too many requests are in flight")));
       return;
     }
     bytes += size;
@@ -101,6 +102,11 @@ final class DialedConnection extends ChannelInboundHandlerAdapter {
   public void channelActive(ChannelHandlerContext context) {
     var hello = Handshake.helloTo(clusterId).build();
     write(context.channel(), FrameLayout.frame(context.alloc(), FrameType.CLIENT_HELLO, hello));
+  }
+
+  void onConnectFailure(Throwable cause) {
+    hasNoListener = ConnectionFailure.isConnectionRefused(cause);
+    end(ConnectionFailure.describe(cause));
   }
 
   void onHandshakeTimeout() {
@@ -157,7 +163,10 @@ final class DialedConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void fail(CompletableFuture<Bytes> response, String why) {
-    response.completeExceptionally(
-        admitted == null ? new ConnectException(why) : new IOException(why));
+    response.completeExceptionally(admitted == null ? notSent(why) : new IOException(why));
+  }
+
+  private ConnectException notSent(String why) {
+    return hasNoListener ? new NoListenerException(why) : new ConnectException(why);
   }
 }

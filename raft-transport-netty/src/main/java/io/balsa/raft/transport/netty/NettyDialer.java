@@ -90,11 +90,7 @@ final class NettyDialer implements Dialer {
             .ended()
             .thenRun(() -> after(RECONNECT_MILLIS, () -> connections.remove(endpoint)));
     Address address = addresses.get(ThreadLocalRandom.current().nextInt(addresses.size()));
-    connect(
-        address,
-        frames -> connection,
-        connection.ended(),
-        cause -> connection.end(ConnectionFailure.describe(cause)));
+    connect(address, frames -> connection, connection.ended(), connection::onConnectFailure);
     return connection;
   }
 

@@ -13,6 +13,7 @@ import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -92,7 +93,7 @@ public final class AdminCall {
 
   /** Collects the reports of the hosts. Unless {@code isComplete}, they cover only the metadata group. */
   public ClusterView observe(boolean isComplete) {
-    return new ReportCollector(client, requests).collect(isComplete);
+    return new ReportCollector(client, requests, isComplete).collect();
   }
 
   /** Lets a host with current metadata execute the request. */
@@ -107,12 +108,13 @@ public final class AdminCall {
                 .addAllResponsiveHosts(view.readyHosts(Metadata.GROUP))));
   }
 
-  /** Like {@link #send}, but tries one endpoint after the other. */
+  /** Like {@link #send}, but tries one endpoint after the other, beginning with those that the client reaches. */
   public List<Problem> sendToAny(
       ClusterView view, Collection<String> endpoints, AdminRequest.Builder request) {
     Set<Problem> all = new LinkedHashSet<>();
-    for (String endpoint : endpoints) {
-      List<Problem> obstacles = sendTo(endpoint, request);
+    for (String endpoint :
+        endpoints.stream().sorted(Comparator.comparing(view.relayed()::contains)).toList()) {
+      List<Problem> obstacles = sendTo(view, endpoint, request);
       if (obstacles.isEmpty()) {
         return NO_OBSTACLE;
       }
@@ -126,17 +128,15 @@ public final class AdminCall {
    * reasons to repeat it.
    */
   public List<Problem> send(ClusterView view, String host, AdminRequest.Builder request) {
-    return sendTo(Objects.requireNonNull(view.endpoints().get(host)), request);
+    return sendTo(view, Objects.requireNonNull(view.endpoints().get(host)), request);
   }
 
-  private List<Problem> sendTo(String endpoint, AdminRequest.Builder request) {
-    AdminAnswer answer = requests.send(endpoint, request);
+  private List<Problem> sendTo(ClusterView view, String endpoint, AdminRequest.Builder request) {
+    AdminAnswer answer = requests.send(view, endpoint, request);
     // A rehearsal is only a trial run.
     mayHaveChanged |= answer.mayHaveChanged() && !request.hasRehearseFinalization();
-    // The local server needs no permission, so it decides.
-    if (answer.isFinal()
-        && !answer.obstacles().isEmpty()
-        && !client.hosts().isPeerOfLocalServer(endpoint)) {
+    // A peer of an older release doesn't take the local server for a host. That server decides.
+    if (answer.isFinal() && !answer.isDone() && !client.hosts().isPeerOfLocalServer(endpoint)) {
       throw new RefusedException(answer.obstacles());
     }
     return answer.obstacles();

@@ -14,13 +14,16 @@ import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -33,13 +36,17 @@ import java.util.stream.Stream;
  * @param endpoints the endpoint at which each of them has answered
  * @param duplicates the reports that are ignored because a more credible one has the same name, by endpoint
  * @param silences why other endpoints haven't contributed
+ * @param relayed the endpoints whose reports the client has got only through a gateway
+ * @param gateways the endpoints of the hosts that the client reaches, and that pass requests on
  */
 public record ClusterView(
     SortedMap<String, HostReport> reports,
     Map<Long, SortedMap<String, Copy>> replicas,
     Map<String, String> endpoints,
     SortedMap<String, HostReport> duplicates,
-    SortedMap<String, Problem> silences) {
+    SortedMap<String, Problem> silences,
+    Set<String> relayed,
+    List<String> gateways) {
   /**
    * The largest difference between two terms that elections can explain. Terms that are further apart come from different
    * recoveries (decision 75).
@@ -126,7 +133,14 @@ public record ClusterView(
 
   /** Creates a view without reports. */
   ClusterView() {
-    this(new TreeMap<>(), new HashMap<>(), new HashMap<>(), new TreeMap<>(), new TreeMap<>());
+    this(
+        new TreeMap<>(),
+        new HashMap<>(),
+        new HashMap<>(),
+        new TreeMap<>(),
+        new TreeMap<>(),
+        new HashSet<>(),
+        new ArrayList<>());
   }
 
   /**

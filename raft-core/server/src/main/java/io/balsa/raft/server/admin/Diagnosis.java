@@ -78,13 +78,32 @@ public final class Diagnosis {
         .allMatch(copy -> copy.isUnusedFirstVoter() || !copy.report().getLeader().isEmpty())) {
       problems.add(Problem.of(Cause.CLUSTER_STARTING));
     } else {
-      problems.add(Problem.of(Cause.METADATA_MISSING));
+      problems.add(missingMetadata());
       copies.stream()
           .filter(copy -> copy.report().getLastIndex() == 0)
           .forEach(
               copy -> problems.add(Problem.of(Cause.HOST_WITHOUT_METADATA).withHost(copy.host())));
     }
     copies.forEach(copy -> problems.addAll(groups.ofReplica(Metadata.NAME, copy)));
+  }
+
+  /** Advises a recovery only if all seeds of the hosts have answered. */
+  private Problem missingMetadata() {
+    List<String> silent =
+        view.reports().values().stream()
+            .flatMap(host -> host.getSeedsMap().values().stream())
+            .filter(endpoint ->
+                view.silences().get(endpoint) instanceof Problem why
+                    && (why.cause() == Cause.HOST_UNREACHABLE || why.cause() == Cause.HOST_DOWN))
+            .distinct()
+            .sorted()
+            .toList();
+    return Problem.of(Cause.METADATA_MISSING)
+        .withEndpoints(silent)
+        .withDetail(
+            silent.isEmpty()
+                ? "If this lasts while all hosts with data run, call recover"
+                : silent + " don't answer, and may have it. Start them, and check the network");
   }
 
   private void addRivalRecoveries(List<Problem> problems) {

@@ -109,6 +109,11 @@ public final class Hosts {
         .map(LocalServer::endpoint);
   }
 
+  /** Returns the endpoint of the server in this process, if it belongs to the client's cluster, or neither has one yet. */
+  public Optional<String> localHost() {
+    return local.filter(service -> service.cluster() == cluster.get()).map(LocalServer::endpoint);
+  }
+
   /** Returns whether this process has a server that belongs to a cluster, and the endpoint is another host's. */
   public boolean isPeerOfLocalServer(String host) {
     return local

@@ -89,8 +89,7 @@ final class AdminService {
   }
 
   /** Returns a {@link HostReport} for a report, and otherwise an {@link AdminAnswer}. */
-  CompletableFuture<Outcome<Bytes>> execute(Bytes encoded, boolean isAdministrator) {
-    AdminRequest request = Protobuf.decode(AdminRequest.parser(), encoded);
+  CompletableFuture<Outcome<Bytes>> execute(AdminRequest request, boolean isAdministrator) {
     if (request.hasReport()) {
       return report(request.getReport())
           .thenApply(body -> new Outcome.Committed<>(EntryId.ZERO, body));
@@ -190,7 +189,7 @@ final class AdminService {
           change(
               request,
               (metadata, change) -> raise(metadata, change, request.getFinalizeNewGroups()));
-      case REPORT, REQUEST_NOT_SET -> refuse(Cause.HOST_TOO_OLD);
+      case REPORT, RELAY, CONFIRM, REQUEST_NOT_SET -> refuse(Cause.HOST_TOO_OLD);
     };
   }
 
@@ -210,6 +209,7 @@ final class AdminService {
           HostReport.Builder report =
               HostReport.newBuilder()
                   .setName(server.name())
+                  .setRelays(true)
                   .setCluster(identity.cluster())
                   .setDirectory(identity.directory())
                   .setNanos(server.runtime().nanoTime())

@@ -42,12 +42,12 @@ final class ClientService implements ClientHandler, LocalServer {
       SessionLimits.DEFAULT.withCommandsMax(1024).withResultBytesMax(1 << 20);
 
   private final ServerContext server;
-  private final AdminService admin;
+  private final Relays admin;
   private final RaftRuntime.Lane timers;
   private final CommandResponses responses;
   private final Map<String, Served> groups = new ConcurrentHashMap<>();
 
-  ClientService(ServerContext server, AdminService admin, RaftRuntime.Lane timers) {
+  ClientService(ServerContext server, Relays admin, RaftRuntime.Lane timers) {
     this.timers = timers;
     this.server = server;
     this.admin = admin;

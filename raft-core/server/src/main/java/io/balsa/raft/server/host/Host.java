@@ -62,7 +62,7 @@ public final class Host implements AutoCloseable {
   /** The application's callbacks for each opened replica. After the start, only {@link #lane} uses this field. */
   private BiConsumer<String, RaftNode<?>> onOpen;
 
-  private Host(HostDirectory directory, ServerContext context) {
+  private Host(HostDirectory directory, ServerContext context, Transport.Dialer dialer) {
     this.directory = directory;
     this.context = context;
     onOpen = context.settings().onOpen();
@@ -77,23 +77,26 @@ public final class Host implements AutoCloseable {
     health = new ReplicaHealth(context, replicas);
     imports = new Imports(context, replicas, lane, stopped);
     agent = new HostAgent(context, replicas, repairs, health, controller, lane);
-    service =
-        new ClientService(
-            context, new AdminService(context, replicas, repairs, archives, lane, timers), timers);
+    AdminService admin = new AdminService(context, replicas, repairs, archives, lane, timers);
+    service = new ClientService(context, new Relays(context, admin, dialer), timers);
   }
 
   /** Starts a host, and blocks until it has opened its replicas. Closes everything on failure. */
-  public static Host open(ServerSettings settings, RaftRuntime runtime) {
+  public static Host open(ServerSettings settings, RaftRuntime runtime, Transport.Dialer dialer) {
     return Startup.run(startup -> {
       HostDirectory directory = startup.add(new HostDirectory(settings, runtime));
       return directory.openRepaired(
-          () -> Startup.run(attempt -> open(settings, runtime, directory, attempt)));
+          () -> Startup.run(attempt -> open(settings, runtime, dialer, directory, attempt)));
     });
   }
 
   private static Host open(
-      ServerSettings settings, RaftRuntime runtime, HostDirectory directory, Startup startup) {
-    Host host = new Host(directory, openStores(settings, runtime, directory, startup));
+      ServerSettings settings,
+      RaftRuntime runtime,
+      Transport.Dialer dialer,
+      HostDirectory directory,
+      Startup startup) {
+    Host host = new Host(directory, openStores(settings, runtime, directory, startup), dialer);
     startup.<AutoCloseable>add(host::closeParts);
     host.start();
     return host;
@@ -114,7 +117,8 @@ public final class Host implements AutoCloseable {
             new AddressBook(settings, transport, log),
             new ConcurrentHashMap<>(),
             new Abstentions(settings.self()),
-            startup.add(new DivergenceChecks(settings, runtime)));
+            startup.add(new DivergenceChecks(settings, runtime)),
+            new GroupLabels());
     RaftHost.Builder host =
         RaftHost.builder(settings.self())
             .runtime(runtime)

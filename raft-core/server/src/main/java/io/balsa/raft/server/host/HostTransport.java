@@ -22,7 +22,8 @@ record HostTransport(
     AddressBook addresses,
     Map<Long, QuorumProbe> probes,
     Abstentions abstentions,
-    DivergenceChecks checks)
+    DivergenceChecks checks,
+    GroupLabels names)
     implements Transport {
   @Override
   public void setEndpoint(NodeId peer, String endpoint) {

@@ -50,9 +50,9 @@ final class ReplicaRepairs {
       QuorumProbe probe = probes.get(group);
       if (probe == null && mayRepair(group)) {
         log.warn(
-            "{}: its replica of g{} is damaged. Waiting until the group confirms a quorum without it",
+            "{}: its replica of {} is damaged. Waiting until the group confirms a quorum without it",
             server.name(),
-            group);
+            server.labels().of(group));
         probes.put(
             group,
             new QuorumProbe(
@@ -100,7 +100,8 @@ final class ReplicaRepairs {
     }
     String advice = "It stays stopped: " + refusal.get();
     if (refusals.put(group, advice) == null) {
-      log.error("{}: its replica of g{} is damaged. {}", server.name(), group, advice);
+      log.error(
+          "{}: its replica of {} is damaged. {}", server.name(), server.labels().of(group), advice);
     }
     return false;
   }

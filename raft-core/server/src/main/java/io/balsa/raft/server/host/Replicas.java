@@ -359,6 +359,7 @@ final class Replicas {
    * object store doesn't count as a permanent failure.
    */
   private <T> Optional<T> attempt(long group, String name, String action, Supplier<T> step) {
+    server.labels().add(group, name);
     try {
       return Optional.of(step.get());
     } catch (NodeStoppedException e) {
@@ -733,13 +734,23 @@ final class Replicas {
         || tasks.isBusy(group)
         || replica.isBlank()
         || replica.epoch() != epoch) {
-      throw notYet(server.name() + " has no running replica of g" + group + " in epoch " + epoch);
+      throw notYet(
+          server.name()
+              + " has no running replica of "
+              + server.labels().of(group)
+              + " in epoch "
+              + epoch);
     }
     requireNoRecentLeader(replica);
     Optional<Stall> stall = replica.status().stall();
     if (stall.isPresent()) { // It might never stop.
       throw notYet(
-          "the replica of g" + group + " on " + server.name() + " is stalled: " + stall.get());
+          "the replica of "
+              + server.labels().of(group)
+              + " on "
+              + server.name()
+              + " is stalled: "
+              + stall.get());
     }
     return replica;
   }
@@ -752,7 +763,10 @@ final class Replicas {
     long silence = server.runtime().nanoTime() - replica.leaderSeenAt().get();
     if (replica.status().leader().isPresent()
         || silence < server.electionTimeouts(LEADERLESS_ELECTIONS).toNanos()) {
-      throw notYet(server.name() + " has recently started, or heard a leader of " + replica.id());
+      throw notYet(
+          server.name()
+              + " has recently started, or heard a leader of "
+              + server.labels().of(replica.id()));
     }
   }
 

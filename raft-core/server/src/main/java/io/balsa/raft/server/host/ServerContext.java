@@ -19,6 +19,10 @@ record ServerContext(
     return transport.addresses();
   }
 
+  GroupLabels labels() {
+    return transport.names();
+  }
+
   DivergenceChecks checks() {
     return transport.checks();
   }

@@ -15,9 +15,8 @@ public enum Cause {
   NO_HOST_ANSWERS(
       "no host of a cluster answers. If this is a new installation, call bootstrap: {detail}"),
   CLUSTER_STARTING("the cluster is starting, which needs a majority of its first hosts"),
-  /** No host that answers knows the cluster's hosts and groups, and all known voters answer. */
-  METADATA_MISSING(
-      "the cluster is starting, or has lost its metadata. If this lasts while all hosts with data run, call recover"),
+  /** No host that answers knows the cluster's hosts and groups. The endpoints are the seeds that don't answer. */
+  METADATA_MISSING("the cluster is starting, or has lost its metadata. {detail}"),
   /** The hosts are those of all sides except the first. */
   RECOVERIES_DIFFER(
       "{detail} follow different recoveries. Keep one side, and start the other hosts with empty directories"),

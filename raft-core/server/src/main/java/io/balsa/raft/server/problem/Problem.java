@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
 public final class Problem implements Serializable {
   private static final long serialVersionUID = 1L;
   private static final Pattern PLACEHOLDER = Pattern.compile("\\{(\\w+)}");
+  private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}]");
 
   private final Cause cause;
   private final List<String> hosts;
@@ -138,12 +139,15 @@ public final class Problem implements Serializable {
     return Objects.hash(cause.name(), hosts, group, endpoints, detail);
   }
 
-  /** Returns the sentence for operators, usually with its remedy. */
+  /** Returns the sentence for operators in one line, usually with its remedy. */
   @Override
   public String toString() {
-    return PLACEHOLDER
-        .matcher(cause.sentence())
-        .replaceAll(match -> Matcher.quoteReplacement(valueOf(match.group(1))));
+    String sentence =
+        PLACEHOLDER
+            .matcher(cause.sentence())
+            .replaceAll(match -> Matcher.quoteReplacement(valueOf(match.group(1))));
+    // A detail may quote a user's text, which must not forge lines or control a terminal.
+    return CONTROL.matcher(sentence).replaceAll(" ");
   }
 
   private String valueOf(String placeholder) {

@@ -49,8 +49,19 @@ public record AdminAnswer(List<Problem> obstacles, boolean isFinal, boolean mayH
     Problem silence =
         Problem.of(Cause.HOST_UNREACHABLE)
             .withEndpoint(endpoint)
-            .withDetail(cause instanceof IOException ? "" + cause.getMessage() : cause.toString());
+            .withDetail(
+                cause instanceof IOException
+                    ? String.valueOf(cause.getMessage())
+                    : cause.toString());
     return cause instanceof ConnectException ? later(silence) : unconfirmed(silence);
+  }
+
+  public boolean isDone() {
+    return obstacles.isEmpty();
+  }
+
+  public boolean has(Cause cause) {
+    return obstacles.stream().anyMatch(problem -> problem.cause() == cause);
   }
 
   /** @param isTyped whether the client can decode an answer. An older one gets the sentences */

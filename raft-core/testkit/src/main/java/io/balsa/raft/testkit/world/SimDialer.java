@@ -5,7 +5,6 @@ import io.balsa.raft.spi.Transport.Client;
 import io.balsa.raft.spi.Transport.ClientHandler;
 import io.balsa.raft.spi.Transport.Dialer;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -16,7 +15,7 @@ public record SimDialer(SimNetwork network, SimProcess process) implements Diale
     SimTransport host = network.transports.get(endpoint);
     ClientHandler handler = host != null && host.isOpen() ? host.clients : null;
     if (host == null || handler == null) {
-      return CompletableFuture.failedFuture(new ConnectException("connection refused"));
+      return CompletableFuture.failedFuture(new NoListenerException("connection refused"));
     }
     CompletableFuture<Bytes> response = new CompletableFuture<>();
     Runnable fail = () -> response.completeExceptionally(new IOException("no response"));

@@ -320,8 +320,8 @@ final class RaftServerTest {
 
     staleConnections.put("n2", "n4");
 
-    assertThat(client.admin().status().isReady()).isFalse();
-    client.admin().awaitReady(Duration.ofSeconds(20));
+    assertThat(client.admin().status().isReady()).isTrue(); // n1 fetches the report of n2.
+    assertThat(world.await(staleConnections::isEmpty, 20 * World.SECOND)).isTrue();
   }
 
   @Test

@@ -27,9 +27,13 @@ final class Warnings extends TurboFilter {
    * @param source the name of the class, relative to the package of {@code RaftServer}
    */
   static List<String> of(String source, Runnable action) {
+    return ofLogger("io.balsa.raft.server." + source, action);
+  }
+
+  static List<String> ofLogger(String name, Runnable action) {
     List<TurboFilter> filters =
         ((LoggerContext) LoggerFactory.getILoggerFactory()).getTurboFilterList();
-    Warnings warnings = new Warnings("io.balsa.raft.server." + source);
+    Warnings warnings = new Warnings(name);
     filters.add(0, warnings);
     try {
       action.run();
