@@ -38,7 +38,7 @@ final class ClusterRun {
             fleet, this::anyTarget, () -> clients.stream().map(client -> client.process).toList());
     mixups = new Mixups(fleet);
     fleet.checkers.addAll(List.of(new Directories(fleet), fleet.histories, fleet.histories.owners));
-    fleet.checkLogs(mixups::explains);
+    fleet.checkLogs(failure -> mixups.explains(failure) || fleet.changedRelease.explains(failure));
   }
 
   /** Draws the configuration of a site. The names of its hosts overlap with those of the other site. */
@@ -202,6 +202,8 @@ final class ClusterRun {
         .forEach(group -> site.orders.check(present, group));
     if (world.isEnabled("failed-group", 0.15) && site.release == 1 && site == fleet.sites.get(0)) {
       new FailedGroup(fleet, operator, present).check();
+    } else if (world.isEnabled("changed-release", 0.25) && site == fleet.sites.get(0)) {
+      fleet.changedRelease.check(operator, present);
     }
     return live;
   }

@@ -22,6 +22,7 @@ public final class ClusterSeeds extends WorldRunner {
   @Override
   public Set<String> reachable() {
     return Set.of(
+        "ALL_REPLICAS_WRONG",
         "COMMAND_ACKNOWLEDGED",
         "DIRECTORY_OF_OTHER_HOST_REFUSED",
         "DIRECTORY_REPAIRED",

@@ -24,6 +24,7 @@ final class Fleet extends Datacenter {
 
   final List<Checker> checkers = new ArrayList<>();
   final Histories histories = new Histories(this);
+  final ChangedRelease changedRelease = new ChangedRelease(this);
 
   /** The timeout of the servers. */
   final Duration timeout;

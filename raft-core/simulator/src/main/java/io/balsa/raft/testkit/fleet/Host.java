@@ -119,6 +119,9 @@ final class Host extends Machine {
     Map<String, ChainMachine> opening = new HashMap<>();
     BiFunction<String, Path, StateMachine<Bytes>> machines =
         (group, state) -> {
+          if (group.equals(ChangedRelease.NAME)) {
+            return fleet.changedRelease.newMachine(this, started);
+          }
           ChainMachine machine = newMachine(started, group, state);
           // The server also opens state machines in scratch directories, at any time.
           if (state.startsWith(Directory.ROOT.resolve("state"))) {
