@@ -44,3 +44,16 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: {app: billing}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: billing}
+spec:
+  podSelector:
+    matchLabels: {app: billing}
+  ingress:
+    - ports: [{port: 8080}]
+    - ports: [{port: 2380}] # Without TLS, Balsa trusts whatever reaches this port.
+      from:
+        - podSelector:
+            matchLabels: {app: billing}

@@ -133,7 +133,7 @@ connect_with_tls() {
   local settings='TlsSettings.builder().certificate(Path.of("certs", name + ".pem"), Path.of("certs", name + ".key"))'
   settings+='.trustedAuthorities(Path.of("certs/ca.pem")).build()'
   run tls certificates
-  start_with ".network(NettyNetwork.tls(ReloadingTls.load($settings), PeerIdentity.commonName()))"
+  start_with ".network(NettyNetwork.tls(ReloadingTls.load($settings)))"
   run tls check s/await-ready/bootstrap/
   run tls check
   prints ^ready

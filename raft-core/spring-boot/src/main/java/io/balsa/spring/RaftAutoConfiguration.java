@@ -15,12 +15,14 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.cloud.CloudPlatform;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
+import org.springframework.core.env.Environment;
 
 /**
  * Starts a {@link RaftServer}, or connects a {@link RaftClient}, as the {@link RaftProperties} say. Spring closes it after all
@@ -39,8 +41,9 @@ public class RaftAutoConfiguration {
   RaftServer raftServer(
       RaftProperties properties,
       ObjectProvider<Network> network,
-      List<RaftServerCustomizer> customizers) {
-    RaftServer.Builder server = properties.server();
+      List<RaftServerCustomizer> customizers,
+      Environment environment) {
+    RaftServer.Builder server = properties.server(CloudPlatform.KUBERNETES.isActive(environment));
     network.ifAvailable(server::network);
     customizers.forEach(customizer -> customizer.customize(server));
     return server.start();

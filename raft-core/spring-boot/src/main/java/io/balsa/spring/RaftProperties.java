@@ -3,7 +3,11 @@ package io.balsa.spring;
 import io.balsa.raft.model.MayGrow;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.spi.Transport.Network;
+import io.balsa.raft.transport.netty.NettyNetwork;
 import io.balsa.raft.transport.netty.tls.CertificateNames;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -24,7 +28,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param name the name of this host: that of its pod, or one in the seeds
  * @param seeds the names and endpoints of this host and of others, such as n1=a:2380,n2=b:2380,n3=c:2380
  * @param servers the comma-separated endpoints of a cluster of which this process is only a client
- * @param dataDir the data directory of this host. Never share it
+ * @param dataDir the data directory of this host, on a persistent volume. Never share it
  * @param refillEmptyDirectory whether the cluster refills a host that has lost its data. By default, only in a StatefulSet, whose
  *     pods never start without their volumes
  * @param movedFrom the former endpoints, if hosts have moved here with their directories
@@ -33,6 +37,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param replicas the number of voters in each group of a new cluster
  * @param zone the zone of this host. The replicas of each group are spread over the zones
  * @param administrators the common names of the certificates that may change the cluster, or * for every client
+ * @param localAdministration whether clients on this machine, or in this pod, may change the cluster
+ * @param plaintext whether connections without TLS are allowed outside loopback. For TLS, define a bean of the type Network instead
  * @param timeout how long commands and queries are retried
  * @param lockTtl how long the locks and roles of a silent process remain taken
  * @param leaderRoles the roles for which Spring Integration's leadership events are published
@@ -44,7 +50,7 @@ public record RaftProperties(
     @DefaultValue("") String seeds,
     @Nullable Pods statefulSet,
     @DefaultValue("") String servers,
-    @DefaultValue("raft") Path dataDir,
+    @Nullable Path dataDir,
     @Nullable Boolean refillEmptyDirectory,
     @DefaultValue("") String movedFrom,
     @DefaultValue("") String forkedFrom,
@@ -52,6 +58,8 @@ public record RaftProperties(
     @DefaultValue("3") int replicas,
     @DefaultValue("") String zone,
     @DefaultValue List<String> administrators,
+    boolean localAdministration,
+    boolean plaintext,
     @DefaultValue("30s") Duration timeout,
     @DefaultValue("15s") Duration lockTtl,
     @DefaultValue("leader") List<String> leaderRoles) {
@@ -70,16 +78,27 @@ public record RaftProperties(
 
   RaftClient.Builder client() {
     requireOneSource();
-    return RaftClient.builder(servers).timeout(timeout);
+    return RaftClient.builder(servers).timeout(timeout).network(network());
   }
 
-  RaftServer.Builder server() {
+  private Network network() {
+    return plaintext ? NettyNetwork.plaintext() : new NettyNetwork();
+  }
+
+  /** @param isInKubernetes whether this process runs in a pod, whose root file system ends with its container */
+  RaftServer.Builder server(boolean isInKubernetes) {
     requireOneSource();
     require(
         forkedFrom.isEmpty() == forkName.isEmpty(),
         "set both balsa.raft.forked-from and balsa.raft.fork-name");
     RaftServer.Builder server = statefulSet == null ? host() : pod(statefulSet);
     if (Objects.requireNonNullElse(refillEmptyDirectory, statefulSet != null)) {
+      // The refill would hide each restart's loss of the data, until all pods restart at once.
+      require(
+          statefulSet == null || !isInKubernetes || !isOnRootFileSystem(directory()),
+          "balsa.raft.data-dir is "
+              + directory().toAbsolutePath()
+              + ", on the container's disk, which each restart empties. Set it to a path on the pod's persistent volume");
       server.refillEmptyDirectory();
     }
     if (!movedFrom.isEmpty()) {
@@ -88,12 +107,39 @@ public record RaftProperties(
     if (!forkedFrom.isEmpty()) {
       server.forkedFrom(forkedFrom, forkName);
     }
-    return server.replicas(replicas).zone(zone).allowAdministration(this::isAdministrator);
+    if (localAdministration) {
+      server.allowLocalAdministration();
+    }
+    return server
+        .network(network())
+        .replicas(replicas)
+        .zone(zone)
+        .allowAdministration(this::isAdministrator);
+  }
+
+  private Path directory() {
+    if (dataDir == null) {
+      throw new IllegalArgumentException(
+          "set balsa.raft.data-dir to a directory on a persistent volume");
+    }
+    return dataDir;
+  }
+
+  private static boolean isOnRootFileSystem(Path directory) {
+    Path existing = directory.toAbsolutePath();
+    while (!Files.exists(existing) && existing.getParent() != null) {
+      existing = existing.getParent();
+    }
+    try {
+      return Files.getFileStore(existing).equals(Files.getFileStore(existing.getRoot()));
+    } catch (IOException e) {
+      return false; // What can't be examined is no reason to refuse the start.
+    }
   }
 
   private RaftServer.Builder host() {
     require(!name.isEmpty(), "set balsa.raft.name to the name of this host in balsa.raft.seeds");
-    return RaftServer.builder(name, dataDir, seeds);
+    return RaftServer.builder(name, directory(), seeds);
   }
 
   private RaftServer.Builder pod(Pods set) {
@@ -107,7 +153,7 @@ public record RaftProperties(
         IntStream.range(0, set.hosts())
             .mapToObj(n -> set.seed(prefix + n))
             .collect(Collectors.joining(","));
-    return RaftServer.builder(name, dataDir, set.seed(name)).hosts(hosts);
+    return RaftServer.builder(name, directory(), set.seed(name)).hosts(hosts);
   }
 
   boolean isAdministrator(Optional<X509Certificate> client) {

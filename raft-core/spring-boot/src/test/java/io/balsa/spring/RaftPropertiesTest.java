@@ -3,9 +3,15 @@ package io.balsa.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -25,7 +31,46 @@ final class RaftPropertiesTest {
     "name=app-0 stateful-set.service=app:1 stateful-set.hosts=0, at least 1"
   })
   void contradictoryPropertiesAreRefused(String properties, String advice) {
-    assertThatThrownBy(() -> bind(properties).server()).hasMessageContaining(advice);
+    assertThatThrownBy(() -> bind(properties + " data-dir=raft").server(false))
+        .hasMessageContaining(advice);
+  }
+
+  @Test
+  void hostNeedsADataDirectory() {
+    assertThatThrownBy(() -> bind("name=n1 seeds=n1=a:1").server(false))
+        .hasMessageContaining("data-dir");
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void podIsNotRefilledOnItsContainersDisk() {
+    String pod = "name=app-0 stateful-set.service=app:1 data-dir=";
+    assertThatThrownBy(() -> bind(pod + "/unmounted/raft").server(true))
+        .hasMessageContaining("container's disk");
+    assertThat(bind(pod + "/dev/raft").server(true)).isNotNull();
+    assertThat(bind(pod + "/unmounted/raft").server(false)).isNotNull();
+    assertThat(bind(pod + "/unmounted/raft refill-empty-directory=false").server(true)).isNotNull();
+  }
+
+  /** The wildcard address is outside loopback, but leads to this machine. */
+  @Test
+  void plaintextOutsideLoopbackIsAChoice(@TempDir Path directory) throws IOException {
+    String endpoint;
+    try (ServerSocket free = new ServerSocket(0)) {
+      endpoint = "0.0.0.0:" + free.getLocalPort();
+    }
+    String host = "name=n1 seeds=n1=" + endpoint + " data-dir=" + directory;
+    assertThatThrownBy(bind(host).server(false)::start)
+        .hasMessageContaining("balsa.raft.plaintext");
+    try (var server =
+        bind(host + " plaintext=true local-administration=true").server(false).start()) {
+      assertThatThrownBy(bind("servers=" + endpoint).client()::connect)
+          .hasMessageContaining("balsa.raft.plaintext");
+      try (var client = bind("plaintext=true servers=" + endpoint).client().connect()) {
+        client.admin().bootstrap();
+      }
+      assertThat(server.identity().cluster()).isNotZero();
+    }
   }
 
   @Test

@@ -75,6 +75,7 @@ final class StarterTest {
         .initializers(
             context -> context.getBeanFactory().registerSingleton("network", new Dns(network)))
         .run(
+            "--spring.main.cloud-platform=none",
             "--balsa.raft.name=" + pod,
             "--balsa.raft.stateful-set.service=pods:2380",
             "--balsa.raft.stateful-set.hosts=1",

@@ -6,7 +6,6 @@ import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.transport.netty.NettyTransport;
-import io.balsa.raft.transport.netty.PeerIdentity;
 import io.balsa.raft.transport.netty.tls.ReloadingTls;
 import io.balsa.raft.transport.netty.tls.TlsSettings;
 import java.net.InetSocketAddress;
@@ -26,11 +25,7 @@ public final class TlsExample {
             .certificate(certificates.resolve(self + ".pem"), certificates.resolve(self + ".key"))
             .trustedAuthorities(certificates.resolve("ca.pem"))
             .build();
-    return NettyTransport.builder(self)
-        .peers(addresses)
-        .tls(ReloadingTls.load(settings))
-        .peerIdentity(PeerIdentity.commonName())
-        .build();
+    return NettyTransport.builder(self).peers(addresses).tls(ReloadingTls.load(settings)).build();
   }
 
   // example:end

@@ -93,7 +93,7 @@ final class GuideFragments {
   }
 
   void useTls(RaftServer.Builder server, RaftClient.Builder client, TlsSettings settings) {
-    server.network(NettyNetwork.tls(ReloadingTls.load(settings), PeerIdentity.commonName()));
+    server.network(NettyNetwork.tls(ReloadingTls.load(settings)));
     client.network(NettyNetwork.tls(ReloadingTls.load(settings)));
   }
 

@@ -2,6 +2,7 @@ package io.balsa.examples.tickets;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -9,6 +10,7 @@ import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.raft.server.AdminCommand;
 import io.balsa.raft.server.JobLeases;
 import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.transport.netty.NettyNetwork;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -70,6 +72,20 @@ class AdminCommandTest {
     }
   }
 
+  /** The wildcard address is outside loopback, but leads to this machine. */
+  @Test
+  void plaintextOutsideLoopbackIsAChoice(@TempDir Path dir) {
+    String outside = seeds.replace("127.0.0.1", "0.0.0.0");
+    RaftServer.Builder builder = RaftServer.builder("n1", dir, outside);
+    assertThatThrownBy(builder::start)
+        .hasMessageContainingAll("NettyNetwork.tls", "NettyNetwork.plaintext");
+    assertThat(dir).isEmptyDirectory();
+    try (var _ = builder.network(NettyNetwork.plaintext()).start()) {
+      assertThat(run(2, outside + " status")).contains("--cacert", "--plaintext");
+      assertThat(run(3, "--plaintext " + outside + " status")).contains("belongs to no cluster");
+    }
+  }
+
   @Test
   void localClientAdministersOnlyIfAllowed(@TempDir Path dir) {
     try (var _ = RaftServer.builder("n1", dir, seeds).start()) {
@@ -92,6 +108,7 @@ class AdminCommandTest {
     "2, SEEDS set-replicas 10, must be 1 to 9",
     "2, SEEDS restore-group a yesterday, yesterday",
     "2, no-port status, host:port",
+    "2, --plaintext --cert=a SEEDS status, either",
     "2, --cert=a SEEDS status, TLS needs",
     "2, --cert=missing --key=missing --cacert=missing SEEDS status, missing"
   })

@@ -147,7 +147,6 @@ final class BillingTest {
         .contains(
             source.substring(source.indexOf("@RestController")),
             Files.readString(Path.of("src/main/resources/application.properties")),
-            Files.readString(Path.of("kubernetes.yaml")),
-            Files.readString(Path.of("bootstrap.yaml")));
+            Files.readString(Path.of("kubernetes.yaml")));
   }
 }

@@ -109,7 +109,7 @@ public interface Transport extends AutoCloseable {
   /** Creates both sides of one kind of transport, for a server and its clients. */
   interface Network {
     /**
-     * Returns the network that the class path provides as a service: plain TCP, with {@code balsa-transport-netty}.
+     * Returns the network that the class path provides as a service: plain TCP on loopback addresses, with {@code balsa-transport-netty}.
      *
      * @throws InvalidConfigException if there is none
      */
@@ -135,6 +135,12 @@ public interface Transport extends AutoCloseable {
     default Network forClient(Path certificate, Path key, Path trustedAuthorities) {
       throw new InvalidConfigException(getClass().getName() + " has no TLS");
     }
+
+    /** Returns this kind of network for a client that has chosen plaintext for all addresses. */
+    @Internal
+    default Network forPlaintextClient() {
+      return this;
+    }
   }
 
   /**
@@ -159,7 +165,7 @@ public interface Transport extends AutoCloseable {
     CompletableFuture<Bytes> handle(Client client, Bytes request);
   }
 
-  /** The client's side of a transport, which connects to hosts on demand. Thread-safe; no method blocks. */
+  /** The client's side of a transport, which connects to hosts on demand. Thread-safe; only {@link #checkEndpoint} may block. */
   interface Dialer extends AutoCloseable {
     /** Reports that the endpoint's machine has refused the connection. Unlike a timeout, this shows that no host runs there. */
     final class NoListenerException extends ConnectException {
@@ -179,8 +185,8 @@ public interface Transport extends AutoCloseable {
     CompletableFuture<Bytes> request(String endpoint, Bytes request, Duration timeout);
 
     /**
-     * Throws an {@link IllegalArgumentException} if this dialer can't connect to the endpoint. By default, all endpoints are
-     * valid.
+     * Throws an {@link IllegalArgumentException} if this dialer can't connect to the endpoint, or an {@link
+     * InvalidConfigException} if its settings forbid that. By default, all endpoints are valid. Called at the start; may resolve names.
      */
     default void checkEndpoint(String endpoint) {}
 

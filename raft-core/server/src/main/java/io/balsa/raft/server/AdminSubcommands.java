@@ -79,6 +79,12 @@ final class AdminSubcommands {
       description = "The authority that has signed the hosts' certificates (PEM).")
   @Nullable Path authority;
 
+  @Option(
+      names = "--plaintext",
+      scope = INHERIT,
+      description = "Connects without TLS, also to hosts outside loopback.")
+  boolean isPlaintext;
+
   @Option(names = "--verbose", scope = INHERIT, description = "Logs to standard error.")
   boolean isVerbose;
 
@@ -291,7 +297,9 @@ final class AdminSubcommands {
 
   private Network network() {
     if (certificate == null && key == null && authority == null) {
-      return Network.byDefault();
+      return isPlaintext ? Network.byDefault().forPlaintextClient() : Network.byDefault();
+    } else if (isPlaintext) {
+      throw new IllegalArgumentException("choose either --plaintext or TLS");
     } else if (certificate == null || key == null || authority == null) {
       throw new IllegalArgumentException("TLS needs --cert, --key and --cacert");
     }

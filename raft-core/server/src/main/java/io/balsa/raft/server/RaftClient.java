@@ -148,7 +148,7 @@ public final class RaftClient implements RaftService {
       this.seeds = Seeds.parse(seeds).endpoints();
     }
 
-    /** Sets how the hosts are reached, for example with TLS. Default: {@link Network#byDefault}. */
+    /** Sets how the hosts are reached, for example with TLS. Default: {@link Network#byDefault}, which works only on loopback. */
     public Builder network(Network value) {
       network = value;
       return this;
@@ -170,12 +170,13 @@ public final class RaftClient implements RaftService {
      * Returns the client at once. It connects in the background, so the hosts needn't be running yet.
      *
      * @throws IllegalArgumentException if an endpoint is malformed
+     * @throws io.balsa.raft.model.InvalidConfigException if an endpoint is outside loopback, and no {@link #network} is chosen
      */
     public RaftClient connect() {
       Dialer dialer = (network == null ? Network.byDefault() : network).dialer();
       try {
         seeds.forEach(dialer::checkEndpoint);
-      } catch (IllegalArgumentException e) {
+      } catch (RuntimeException e) {
         dialer.close();
         throw e;
       }

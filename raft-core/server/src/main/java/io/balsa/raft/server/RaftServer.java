@@ -429,7 +429,7 @@ public final class RaftServer implements RaftService {
       return this;
     }
 
-    /** Sets how hosts and clients are connected, for example with TLS. Default: {@link Network#byDefault}. */
+    /** Sets how hosts and clients are connected, for example with TLS. Default: {@link Network#byDefault}, which works only on loopback. */
     public Builder network(Network value) {
       network = value;
       return this;

@@ -10,12 +10,12 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.UnknownHostException;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves host names before each connection attempt, because a restarted container may have a new address. Lookups can
@@ -64,10 +64,9 @@ final class AddressLookup implements AutoCloseable {
     if (!(socket instanceof InetSocketAddress address)) {
       return loop.newSucceededFuture(socket);
     }
-    @Nullable InetAddress number =
-        NetUtil.createInetAddressFromIpAddressString(address.getHostString());
-    if (number != null) {
-      return loop.newSucceededFuture(new InetSocketAddress(number, address.getPort()));
+    Optional<SocketAddress> numeric = numeric(address);
+    if (numeric.isPresent()) {
+      return loop.newSucceededFuture(numeric.get());
     }
     Promise<SocketAddress> found = loop.newPromise();
     try {
@@ -76,6 +75,14 @@ final class AddressLookup implements AutoCloseable {
       found.tryFailure(new UnknownHostException("too many DNS lookups or the transport is closed"));
     }
     return found;
+  }
+
+  /** Returns the resolved form of a TCP address that is written as a number. */
+  static Optional<SocketAddress> numeric(SocketAddress socket) {
+    return socket instanceof InetSocketAddress address
+        ? Optional.ofNullable(NetUtil.createInetAddressFromIpAddressString(address.getHostString()))
+            .map(number -> new InetSocketAddress(number, address.getPort()))
+        : Optional.empty();
   }
 
   /** Resolves an address to listen on. Also fails for the name of another machine. */

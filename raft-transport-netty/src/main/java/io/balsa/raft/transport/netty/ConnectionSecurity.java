@@ -15,11 +15,26 @@ import java.util.Optional;
 record ConnectionSecurity(
     Optional<TlsContexts> tls,
     TlsMode mode,
+    Plaintext plaintext,
     Optional<PeerIdentity> identity,
     Optional<ClientAddressVerifier> clientAddresses) {
 
   Encryption inbound(Address listener) {
-    return Encryption.ofInbound(tls, !listener.usesTls().orElse(mode == TlsMode.REQUIRE));
+    return Encryption.ofInbound(tls, acceptsPlaintext(listener));
+  }
+
+  private boolean acceptsPlaintext(Address listener) {
+    return tls.isEmpty() || !listener.usesTls().orElse(mode == TlsMode.REQUIRE);
+  }
+
+  /** Returns the rule for a listener's address, which doesn't restrict one that requires TLS. */
+  Plaintext ruleForListener(Address listener) {
+    return acceptsPlaintext(listener) ? plaintext : Plaintext.ANYWHERE;
+  }
+
+  /** Returns the rule for a peer's address, which doesn't restrict an encrypted connection. */
+  Plaintext ruleForPeer(Address peer) {
+    return tls.isPresent() && encrypts(peer) ? Plaintext.ANYWHERE : plaintext;
   }
 
   Encryption outbound(Address peer) {

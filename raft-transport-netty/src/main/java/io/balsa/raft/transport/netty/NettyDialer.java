@@ -1,6 +1,7 @@
 package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.spi.Transport.ClientHandler;
 import io.balsa.raft.spi.Transport.Dialer;
 import io.balsa.raft.transport.netty.tls.TlsContexts;
@@ -12,6 +13,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
@@ -30,6 +32,7 @@ final class NettyDialer implements Dialer {
   private static final long RECONNECT_MILLIS = 100;
 
   private final Optional<TlsContexts> tls;
+  private final Plaintext plaintext;
   private final long clusterId;
   private final SocketTypes sockets = SocketTypes.best();
   private final EventLoop loop =
@@ -41,14 +44,19 @@ final class NettyDialer implements Dialer {
   private boolean isClosed;
 
   /** @param clusterId the {@link NettyTransportBuilder#clusterId} of the hosts. Other hosts refuse the dialer */
-  NettyDialer(long clusterId, Optional<TlsContexts> tls) {
+  NettyDialer(long clusterId, Optional<TlsContexts> tls, Plaintext plaintext) {
     this.tls = tls;
+    this.plaintext = tls.isPresent() ? Plaintext.ANYWHERE : plaintext;
     this.clusterId = clusterId;
   }
 
   @Override
   public void checkEndpoint(String endpoint) {
-    var _ = Endpoint.addresses(endpoint);
+    for (Address address : Endpoint.addresses(endpoint)) {
+      if (plaintext == Plaintext.LOOPBACK && address.socket() instanceof InetSocketAddress tcp) {
+        plaintext.check(address, new InetSocketAddress(tcp.getHostString(), tcp.getPort()));
+      }
+    }
   }
 
   @Override
@@ -104,6 +112,11 @@ final class NettyDialer implements Dialer {
     found.addListener(resolved -> {
       if (!found.isSuccess()) {
         onFailure.accept(found.cause());
+        return;
+      }
+      Optional<InvalidConfigException> refusal = plaintext.refusal(address, found.getNow());
+      if (refusal.isPresent()) {
+        onFailure.accept(refusal.get());
       } else if (!end.isDone()) {
         Encryption encryption = Encryption.ofOutbound(tls, address.serverName());
         ChannelFuture attempt =

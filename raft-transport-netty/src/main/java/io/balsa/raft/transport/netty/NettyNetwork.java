@@ -1,6 +1,6 @@
 package io.balsa.raft.transport.netty;
 
-import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.spi.Transport.Dialer;
@@ -14,37 +14,43 @@ import java.util.function.Consumer;
 /** Connects servers and clients over TCP, with or without TLS. Immutable. */
 public final class NettyNetwork implements Transport.Network {
   private final Optional<TlsContexts> tls;
+  private final Plaintext plaintext;
   private final Consumer<NettyTransportBuilder> settings;
 
-  /** Creates a network without TLS, in which every process that reaches a port is trusted. */
+  /** Creates a network without TLS, which works only on loopback addresses. Others need {@link #tls} or {@link #plaintext}. */
   public NettyNetwork() {
-    this(Optional.empty(), transport -> {});
+    this(Optional.empty(), Plaintext.LOOPBACK, transport -> {});
   }
 
-  private NettyNetwork(Optional<TlsContexts> tls, Consumer<NettyTransportBuilder> settings) {
+  private NettyNetwork(
+      Optional<TlsContexts> tls, Plaintext plaintext, Consumer<NettyTransportBuilder> settings) {
     this.tls = tls;
+    this.plaintext = plaintext;
     this.settings = settings;
   }
 
-  /** Returns a network for a client, which encrypts all connections and presents its certificate. */
-  public static NettyNetwork tls(TlsContexts contexts) {
+  /** Returns a network without TLS for all addresses. Every process that reaches a port can read the data and act as a host. */
+  public static NettyNetwork plaintext() {
     return new NettyNetwork(
-        Optional.of(contexts),
-        transport -> {
-          throw new InvalidConfigException(
-              "a server with TLS needs a PeerIdentity: call NettyNetwork.tls(contexts, hosts)");
-        });
+        Optional.empty(), Plaintext.ANYWHERE, NettyTransportBuilder::allowPlaintext);
   }
 
-  /** Like {@link #tls(TlsContexts)}, for a server. {@code hosts} keeps the certificate of a client from acting as a host. */
+  /** Returns a network that encrypts all connections, and presents a certificate. That of a host must have its name as the common name. */
+  public static NettyNetwork tls(TlsContexts contexts) {
+    return tls(contexts, PeerIdentity.commonName());
+  }
+
+  /** Like {@link #tls(TlsContexts)}, with another check of the hosts' certificates. It must keep a client from acting as a host. */
   public static NettyNetwork tls(TlsContexts contexts, PeerIdentity hosts) {
     return new NettyNetwork(
-        Optional.of(contexts), transport -> transport.tls(contexts).peerIdentity(hosts));
+        Optional.of(contexts),
+        Plaintext.LOOPBACK,
+        transport -> transport.tls(contexts).peerIdentity(hosts));
   }
 
   /** Returns this network with further settings for a server, such as {@code transport -> transport.bind("0.0.0.0:7000")}. */
   public NettyNetwork with(Consumer<NettyTransportBuilder> more) {
-    return new NettyNetwork(tls, settings.andThen(more));
+    return new NettyNetwork(tls, plaintext, settings.andThen(more));
   }
 
   @Override
@@ -57,6 +63,12 @@ public final class NettyNetwork implements Transport.Network {
                 .build()));
   }
 
+  @Internal
+  @Override
+  public NettyNetwork forPlaintextClient() {
+    return plaintext();
+  }
+
   @Override
   public Transport transport(NodeId self, String endpoint) {
     NettyTransportBuilder transport = NettyTransport.builder(self).peer(self, endpoint);
@@ -66,6 +78,6 @@ public final class NettyNetwork implements Transport.Network {
 
   @Override
   public Dialer dialer() {
-    return new NettyDialer(0, tls);
+    return new NettyDialer(0, tls, plaintext);
   }
 }

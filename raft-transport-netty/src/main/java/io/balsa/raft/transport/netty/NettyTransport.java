@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. A single I/O thread serves all connections and delivers messages to the host, unless
  * {@link NettyTransportBuilder#ioThreads} is set. {@link #start} throws {@link InvalidConfigException} if the transport
- * can't listen on its address. If the address is a name that doesn't resolve to this machine yet, the transport starts, and
+ * can't listen on its address, or if it would use {@linkplain NettyTransportBuilder#allowPlaintext plaintext} outside loopback. If the address is a name that doesn't resolve to this machine yet, the transport starts, and
  * listens as soon as it does. After the start, messages that can't be sent are dropped and counted, and lost
  * connections are reopened.
  */
@@ -87,7 +87,7 @@ public final class NettyTransport implements Transport {
     addresses.forEach(this::setPeer);
   }
 
-  /** Creates a transport with the default settings. This host listens on the address of {@code self}. */
+  /** Creates a transport without TLS, for nodes on loopback addresses; see {@link #builder} for others. This host listens on the address of {@code self}. */
   public static NettyTransport between(NodeId self, Map<NodeId, InetSocketAddress> addresses) {
     return builder(self).peers(addresses).build();
   }
@@ -112,11 +112,32 @@ public final class NettyTransport implements Transport {
       if (state != State.NEW) {
         throw new IllegalStateException("the transport was already started, or closed");
       }
+      peers
+          .values()
+          .forEach(
+              peer -> Endpoint.find(peer.endpoint()).orElse(List.of()).forEach(this::checkPeer));
       settings.deliveries().open(inbound);
       settings.config().listeners().forEach(this::listen);
       state = State.STARTED;
       peers.values().forEach(Peer::open);
     }
+  }
+
+  /** Refuses the start for a numeric address that no connection may use. A name is judged at each lookup. */
+  private void checkPeer(Address address) {
+    AddressLookup.numeric(address.socket())
+        .flatMap(number -> settings.security().ruleForPeer(address).refusal(address, number))
+        .ifPresent(this::refuseStart);
+  }
+
+  private void refuseStart(InvalidConfigException refusal) {
+    close();
+    throw refusal;
+  }
+
+  private Optional<InvalidConfigException> refusalToListen(
+      Address address, SocketAddress resolved) {
+    return settings.security().ruleForListener(address).refusal(address, resolved);
   }
 
   private void listen(Address address) {
@@ -132,6 +153,7 @@ public final class NettyTransport implements Transport {
       awaitOwnName(address, found.cause(), 0);
       return;
     }
+    refusalToListen(address, found.getNow()).ifPresent(this::refuseStart);
     ChannelFuture bound = bind(address, found.getNow()).awaitUninterruptibly();
     if (!bound.isSuccess()) {
       throw closeAfterBindFailure(address, bound.cause());
@@ -164,6 +186,11 @@ public final class NettyTransport implements Transport {
     found.addListener(resolved -> {
       if (!found.isSuccess()) {
         onFailure.accept(found.cause());
+        return;
+      }
+      Optional<InvalidConfigException> refusal = refusalToListen(address, found.getNow());
+      if (refusal.isPresent()) {
+        onFailure.accept(refusal.get());
         return;
       }
       ChannelFuture bound = bind(address, found.getNow());
@@ -362,12 +389,12 @@ public final class NettyTransport implements Transport {
         .map(peer -> peer.link(acceptor.receivesMessagesFrom(id)));
   }
 
-  /** Accepts the connections of {@linkplain NettyNetwork#dialer clients}. With TLS, this needs {@link NettyTransportBuilder#peerIdentity}. */
+  /** Accepts the connections of {@linkplain NettyNetwork#dialer clients}. With TLS, {@link PeerIdentity#any} doesn't suffice for this. */
   @Override
   public void serveClients(ClientHandler handler) {
     if (settings.security().tls().isPresent() && settings.security().identity().isEmpty()) {
       throw new InvalidConfigException(
-          "a client could use its certificate to act as a member: set peerIdentity, for example to PeerIdentity.commonName()");
+          "a client could use its certificate to act as a member: set another peerIdentity than PeerIdentity.any()");
     }
     acceptor.clients().serve(handler);
   }

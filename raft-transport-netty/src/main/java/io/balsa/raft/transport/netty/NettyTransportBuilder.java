@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +39,7 @@ public final class NettyTransportBuilder {
   private UnknownPeerHandler unknownPeers = new UnknownPeerHandler() {};
   private @Nullable TlsContexts tls;
   private TlsMode tlsMode = TlsMode.REQUIRE;
+  private Plaintext plaintext = Plaintext.LOOPBACK;
   private @Nullable PeerIdentity identity;
   private boolean clientAddressesVerified;
 
@@ -181,22 +183,31 @@ public final class NettyTransportBuilder {
   /**
    * Encrypts all connections, and authenticates the hosts by their certificates. All hosts need TLS. Use
    * {@link io.balsa.raft.transport.netty.tls.ReloadingTls} for certificates in files, or implement {@link TlsContexts} for
-   * contexts of your own. Default: no encryption.
+   * contexts of your own. Without TLS, only loopback addresses work, unless you call {@link #allowPlaintext}.
    */
   public NettyTransportBuilder tls(TlsContexts contexts) {
     tls = contexts;
     return this;
   }
 
-  /** Sets which connections are encrypted, to introduce TLS in a running cluster. Needs {@link #tls}. */
+  /**
+   * Allows connections without TLS outside loopback. Every process that reaches the port can then read the data and act as any node.
+   * By default, the transport neither listens on such an address nor connects to one.
+   */
+  public NettyTransportBuilder allowPlaintext() {
+    plaintext = Plaintext.ANYWHERE;
+    return this;
+  }
+
+  /** Sets which connections are encrypted, to introduce TLS in a running cluster. Needs {@link #tls}. Other modes than the default {@link #allowPlaintext}. */
   public NettyTransportBuilder tlsMode(TlsMode mode) {
     tlsMode = mode;
     return this;
   }
 
   /**
-   * Refuses connections from and to a peer if the certificate doesn't belong to the peer's node id. By default, each
-   * certificate of a trusted CA is valid for all nodes. Needs {@link #tls}.
+   * Refuses connections from and to a peer if the certificate doesn't belong to the peer's node id. Default:
+   * {@link PeerIdentity#commonName}. Needs {@link #tls}.
    */
   public NettyTransportBuilder peerIdentity(PeerIdentity certificateCheck) {
     identity = certificateCheck;
@@ -274,7 +285,9 @@ public final class NettyTransportBuilder {
     return new ConnectionSecurity(
         Optional.ofNullable(tls),
         tlsMode,
-        Optional.ofNullable(identity),
+        tlsMode == TlsMode.REQUIRE ? plaintext : Plaintext.ANYWHERE,
+        Optional.of(Objects.requireNonNullElse(identity, PeerIdentity.commonName()))
+            .filter(check -> tls != null && !(check instanceof AnyIdentity)),
         clientAddressesVerified
             ? Optional.of(new ClientAddressVerifier("balsa-verify-" + self))
             : Optional.empty());

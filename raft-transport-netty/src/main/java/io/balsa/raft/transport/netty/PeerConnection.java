@@ -315,7 +315,11 @@ final class PeerConnection {
             return;
           }
           if (found.isSuccess()) {
-            connectTo(found.getNow());
+            settings
+                .security()
+                .ruleForPeer(address)
+                .refusal(address, found.getNow())
+                .ifPresentOrElse(this::onAttemptFailed, () -> connectTo(found.getNow()));
           } else {
             onAttemptFailed(found.cause());
           }

@@ -6,8 +6,7 @@ import java.security.cert.X509Certificate;
 import java.util.function.Function;
 
 /**
- * Decides whether a certificate belongs to a node. Without this check, each host with a certificate of a trusted CA can
- * present itself as any node. Called on the transport's threads, so implementations must not block.
+ * Decides whether a certificate belongs to a node. Called on the transport's threads, so implementations must not block.
  */
 @FunctionalInterface
 public interface PeerIdentity {
@@ -15,7 +14,7 @@ public interface PeerIdentity {
   /** @param certificate the certificate that the node has presented; its issuer and dates are already verified */
   boolean matches(X509Certificate certificate, NodeId node);
 
-  /** Accepts certificates whose common name (CN) is the node id. */
+  /** Accepts certificates whose common name (CN) is the node id. The default. */
   static PeerIdentity commonName() {
     return (certificate, node) ->
         CertificateNames.commonName(certificate).filter(node.value()::equals).isPresent();
@@ -28,5 +27,10 @@ public interface PeerIdentity {
    */
   static PeerIdentity hostName(Function<NodeId, String> hostOf) {
     return (certificate, node) -> CertificateNames.isValidFor(certificate, hostOf.apply(node));
+  }
+
+  /** Lets each certificate of a trusted CA act as any node, for nodes that share one. Such a transport can't serve clients. */
+  static PeerIdentity any() {
+    return new AnyIdentity();
   }
 }

@@ -33,7 +33,7 @@ final class PeerQueryConnection extends ChannelInboundHandlerAdapter {
   static CompletableFuture<Bytes> ask(
       Address host, Bytes question, Duration timeout, Optional<TlsContexts> tls) {
     CompletableFuture<Bytes> answer = new CompletableFuture<>();
-    NettyDialer dialer = new NettyDialer(0, tls);
+    NettyDialer dialer = new NettyDialer(0, tls, Plaintext.ANYWHERE);
     String late = "no answer within " + timeout.toMillis() + " ms";
     dialer.after(timeout.toMillis(), () -> answer.completeExceptionally(new IOException(late)));
     dialer.connect(

@@ -1,7 +1,7 @@
 /**
  * A {@link io.balsa.raft.spi.Transport} over TCP, built on Netty.
  *
- * <p>{@link io.balsa.raft.transport.netty.NettyTransport#between} connects nodes with the default settings.
+ * <p>{@link io.balsa.raft.transport.netty.NettyTransport#between} connects nodes on loopback addresses.
  * {@link io.balsa.raft.transport.netty.NettyTransportBuilder} has all settings, such as TLS:
  *
  * <pre>{@code
@@ -13,11 +13,7 @@
  *           .certificate(certificates.resolve(self + ".pem"), certificates.resolve(self + ".key"))
  *           .trustedAuthorities(certificates.resolve("ca.pem"))
  *           .build();
- *   return NettyTransport.builder(self)
- *       .peers(addresses)
- *       .tls(ReloadingTls.load(settings))
- *       .peerIdentity(PeerIdentity.commonName())
- *       .build();
+ *   return NettyTransport.builder(self).peers(addresses).tls(ReloadingTls.load(settings)).build();
  * }
  * }</pre>
  *

@@ -27,7 +27,11 @@ final class AddressRotationTest {
   private static List<Address> attempts(String endpoint, String claim, int count) {
     var security =
         new ConnectionSecurity(
-            Optional.empty(), TlsMode.ACCEPT, Optional.empty(), Optional.empty());
+            Optional.empty(),
+            TlsMode.ACCEPT,
+            Plaintext.ANYWHERE,
+            Optional.empty(),
+            Optional.empty());
     var rotation = new AddressRotation(endpoint, Endpoint.addresses(endpoint), security, _ -> true);
     rotation.suggest(claim);
     List<Address> tried = new ArrayList<>();

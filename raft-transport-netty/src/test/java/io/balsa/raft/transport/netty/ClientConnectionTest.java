@@ -165,7 +165,7 @@ final class ClientConnectionTest {
   void certificateIdentifiesClientButMakesNoMember(@TempDir Path directory) throws Exception {
     TestAuthority ca = new TestAuthority(directory, "ca");
     builder.tls(ReloadingTls.load(ca.settings(ca.issue("a")).build())).bind("http://127.0.0.1:0");
-    try (NettyTransport unchecked = builder.build()) {
+    try (NettyTransport unchecked = builder.peerIdentity(PeerIdentity.any()).build()) {
       assertThatThrownBy(() -> unchecked.serveClients(ECHO)).hasMessageContaining("peerIdentity");
     }
     builder.peerIdentity(PeerIdentity.commonName());
@@ -177,21 +177,6 @@ final class ClientConnectionTest {
       assertThat(send(app, HI).join().toUtf8()).isEqualTo("app");
     }
     assertUnsent(dialer, HI, "requires TLS");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "127.0.0.1, 127.0.0.11, true",
-    "::1, ::1, true",
-    "192.0.2.1, 192.0.2.1, true",
-    "192.0.2.2, 192.0.2.1, false",
-    "127.0.0.6, 192.0.2.1, false"
-  })
-  void clientIsLocalOnlyIfBothEndsAreThisMachine(String source, String target, boolean isLocal) {
-    assertThat(
-            InboundClient.isLocal(
-                new InetSocketAddress(source, 1), new InetSocketAddress(target, 2)))
-        .isEqualTo(isLocal);
   }
 
   @Test

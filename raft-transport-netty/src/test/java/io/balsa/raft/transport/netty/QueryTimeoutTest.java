@@ -61,7 +61,11 @@ final class QueryTimeoutTest {
             }
           },
           new ConnectionSecurity(
-              Optional.empty(), TlsMode.REQUIRE, Optional.empty(), Optional.empty()));
+              Optional.empty(),
+              TlsMode.REQUIRE,
+              Plaintext.LOOPBACK,
+              Optional.empty(),
+              Optional.empty()));
   private final Acceptor acceptor = new Acceptor(settings, Map.of(), (peer, address) -> {});
 
   @AfterEach

@@ -78,8 +78,9 @@ final class TlsTransportTest {
     Issued certificate = authority.issue("host");
     ReloadingTls tls = ReloadingTls.load(authority.settings(certificate).build());
     RecordingInbound heard = new RecordingInbound();
-    NettyTransport a = start(builder(A).tls(tls), new RecordingInbound());
-    NettyTransport b = start(builder(B).tls(tls), heard);
+    NettyTransport a =
+        start(builder(A).tls(tls).peerIdentity(PeerIdentity.any()), new RecordingInbound());
+    NettyTransport b = start(builder(B).tls(tls).peerIdentity(PeerIdentity.any()), heard);
     connect(a, b);
     sendAndAwait(a, heard);
 
@@ -93,7 +94,7 @@ final class TlsTransportTest {
 
     // A host with a certificate of the new CA joins, which the other hosts didn't trust before.
     TlsContexts ofC = ReloadingTls.load(next.settings(next.issue("c")).build());
-    NettyTransport c = start(builder(C).tls(ofC), inbound());
+    NettyTransport c = start(builder(C).tls(ofC).peerIdentity(PeerIdentity.any()), inbound());
     c.setPeer(A, a.localAddress().orElseThrow());
     a.setPeer(C, c.localAddress().orElseThrow());
     await(() -> a.isConnected(C) && c.isConnected(A));
@@ -130,8 +131,7 @@ final class TlsTransportTest {
   @Test
   void nodeCannotUseCertificateOfAnotherNode() throws Exception {
     TlsContexts ofA = tls("a");
-    NettyTransport b =
-        start(builder(B).tls(tls("b")).peerIdentity(PeerIdentity.commonName()), inbound());
+    NettyTransport b = start(builder(B).tls(tls("b")), inbound());
     NettyTransport impostor = start(builder(C).tls(ofA), inbound());
     impostor.setPeer(B, b.localAddress().orElseThrow());
     b.setPeer(C, new InetSocketAddress("127.0.0.1", 9));

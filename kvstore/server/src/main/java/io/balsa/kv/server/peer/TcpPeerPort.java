@@ -18,6 +18,7 @@ import io.balsa.raft.spi.NodeNames;
 import io.balsa.raft.transport.netty.LinkStatus;
 import io.balsa.raft.transport.netty.NettyTransport;
 import io.balsa.raft.transport.netty.NettyTransportBuilder;
+import io.balsa.raft.transport.netty.PeerIdentity;
 import io.balsa.raft.transport.netty.RequestFailedException;
 import io.balsa.raft.transport.netty.UnknownPeerHandler;
 import io.balsa.raft.transport.netty.tls.ReloadingTls;
@@ -72,6 +73,7 @@ public final class TcpPeerPort implements PeerPort {
         NettyTransport.builder(self.toNodeId())
             .clusterId(clusterId)
             .names(names)
+            .allowPlaintext() // as in etcd, where the schemes of the URLs decide
             .bind(MemberUrls.endpoint(listen))
             .httpResponder(new PeerHttp(unknownPeers, config.http().names()))
             .reusePort(config.reusePort())
@@ -83,7 +85,10 @@ public final class TcpPeerPort implements PeerPort {
     if (config.peerTls().isEnabled()) {
       // A member with an http URL also accepts TLS, because its URL in the member list may already
       // be an https URL before the member is restarted.
-      transport.tls(tls).verifyClientAddresses(config.peerTls().verifiesAddresses());
+      transport
+          .tls(tls)
+          .peerIdentity(PeerIdentity.any())
+          .verifyClientAddresses(config.peerTls().verifiesAddresses());
     }
     return new TcpConnections(transport.build(), config.peerTls(), tls);
   }
