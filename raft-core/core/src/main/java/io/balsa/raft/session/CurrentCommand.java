@@ -12,11 +12,17 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The command that the wrapped state machine is applying, and the events of its batch. Confined to the apply thread. */
 final class CurrentCommand implements CommandContext {
+  /** The caller of the command or query that this thread runs, if it is known. */
+  static final ScopedValue<String> CALLER = ScopedValue.newInstance();
+
   final ResultDigest digest;
+  private final BooleanSupplier usesCallers;
   private @Nullable EventSink sink;
   private @Nullable Entry entry;
   private long session;
@@ -36,8 +42,9 @@ final class CurrentCommand implements CommandContext {
   /** The position of the current command's first event in {@link #events}. */
   private int firstEvent;
 
-  CurrentCommand(ResultDigest digest) {
+  CurrentCommand(ResultDigest digest, BooleanSupplier usesCallers) {
     this.digest = digest;
+    this.usesCallers = usesCallers;
   }
 
   void publishTo(EventSink value) {
@@ -117,6 +124,15 @@ final class CurrentCommand implements CommandContext {
     var _ = requireCommand();
     usesSession = session != 0;
     return session;
+  }
+
+  @Override
+  public Optional<String> caller() {
+    if (!usesCallers.getAsBoolean()) {
+      throw new IllegalStateException(
+          "the log has no callers: override StateMachine.callersSince, or annotate the object's class with @UsesCaller");
+    }
+    return CALLER.isBound() ? Optional.of(CALLER.get()) : Optional.empty();
   }
 
   @Override

@@ -473,6 +473,9 @@ public final class OrderedProposer<R> {
     } else if (isRejected(outcome, RejectReason.TOO_LARGE)) {
       stop(new SessionException(Reason.TOO_LARGE, false), effects);
     } else {
+      if (outcome instanceof Outcome.Refused<?> refused) { // The host doesn't permit this client.
+        window.withCallers().forEach(proposal -> refuse(proposal, refused.reason(), effects));
+      }
       pause(0);
     }
   }

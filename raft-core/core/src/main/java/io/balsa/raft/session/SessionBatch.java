@@ -63,8 +63,14 @@ final class SessionBatch<R> {
       receiver.accept(new SessionResult.InvalidCommand<>());
       return;
     }
-    SessionCommand command = decoded.get();
+    apply(entry, decoded.get());
+    notifyEnded(entry);
+  }
+
+  private void apply(Entry entry, SessionCommand command) {
     switch (command) {
+      case SessionCommand.Identified(String caller, SessionCommand inner) ->
+          ScopedValue.where(CurrentCommand.CALLER, caller).run(() -> apply(entry, inner));
       case SessionCommand.Numbered numbered -> applyNumbered(entry, numbered);
       case SessionCommand.WithoutSession withoutSession ->
           pass(entry.withPayload(withoutSession.command()), 0, 0);
@@ -87,7 +93,6 @@ final class SessionBatch<R> {
         receiver.accept(new SessionResult.SessionUpdated<>());
       }
     }
-    notifyEnded(entry);
   }
 
   private SessionResult<R> result(boolean exists) {

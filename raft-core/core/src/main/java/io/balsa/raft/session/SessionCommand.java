@@ -21,6 +21,7 @@ sealed interface SessionCommand {
    *           without session   5  | command |
    *                  withdraw   6  | session 8 | acknowledged 8 | nonce 8 | number 8 |
    *            report silence   7  | session 8 | changedAt 8 | ... for each session
+   *                identified   8  | size 4 | caller's name in UTF-8 | an entry of kind 2 or 5 |
    *
    * Numbers are big-endian. An entry without the magic number wasn't encoded by this class, and all versions of Balsa
    * skip it. An entry with an unknown version or kind was written by a newer version of Balsa, and replicas with that
@@ -37,6 +38,7 @@ sealed interface SessionCommand {
   byte WITHOUT_SESSION = 5;
   byte WITHDRAW = 6;
   byte REPORT_SILENCE = 7;
+  byte IDENTIFIED = 8;
 
   /** Opens a session, whose id is the index of this entry. A duplicate entry opens an unused session, which expires. */
   record Open(SessionLimits limits, long nonce) implements SessionCommand {}
@@ -67,6 +69,13 @@ sealed interface SessionCommand {
 
   /** A command without a session. It takes effect each time it is committed. */
   record WithoutSession(Bytes command) implements SessionCommand {}
+
+  /**
+   * A user's command with the name of its caller, which only a {@link SessionGateway} may add.
+   *
+   * @param command a {@link Numbered} or a {@link WithoutSession}
+   */
+  record Identified(String caller, SessionCommand command) implements SessionCommand {}
 
   /**
    * The fields that all commands of a session share.
@@ -102,6 +111,13 @@ sealed interface SessionCommand {
         out = begin(WITHOUT_SESSION, command.size());
         command.writeTo(out);
       }
+      case Identified(String caller, SessionCommand command) -> {
+        Bytes name = Bytes.utf8(caller);
+        Bytes inner = command.encode();
+        out = begin(IDENTIFIED, Integer.BYTES + name.size() + inner.size()).putInt(name.size());
+        name.writeTo(out);
+        inner.writeTo(out);
+      }
     }
     return Bytes.wrap(out.array());
   }
@@ -122,20 +138,26 @@ sealed interface SessionCommand {
 
   /** Returns empty if the entry has no magic number. Throws {@link IllegalStateException} if its version is unknown. */
   static Optional<SessionCommand> decode(Bytes bytes) {
+    return decode(bytes.asByteBuffer(), true);
+  }
+
+  private static Optional<SessionCommand> decode(ByteBuffer in, boolean mayNameCaller) {
     try {
-      ByteBuffer in = bytes.asByteBuffer();
       if (in.getInt() != MAGIC) {
         return Optional.empty();
       }
       byte version = in.get();
       byte kind = in.get();
-      if (version != FORMAT_VERSION || kind < OPEN || kind > REPORT_SILENCE) {
+      if (version != FORMAT_VERSION || kind < OPEN || kind > IDENTIFIED) {
         throw new IllegalStateException(
             "a session's command has version "
                 + version
                 + " and kind "
                 + kind
                 + ", which this older version of Balsa can't apply");
+      }
+      if (kind == IDENTIFIED) {
+        return mayNameCaller ? readIdentified(in) : Optional.empty();
       }
       return Optional.of(read(kind, in));
     } catch (BufferUnderflowException | InvalidConfigException e) {
@@ -153,6 +175,16 @@ sealed interface SessionCommand {
       case CLOSE -> new Close(readHeader(in));
       default -> new WithoutSession(Bytes.copyOf(in));
     };
+  }
+
+  private static Optional<SessionCommand> readIdentified(ByteBuffer in) {
+    int size = in.getInt();
+    if (size < 0 || size > in.remaining()) {
+      return Optional.empty();
+    }
+    byte[] name = new byte[size];
+    in.get(name);
+    return decode(in, false).map(command -> new Identified(Bytes.wrap(name).toUtf8(), command));
   }
 
   private static ReportSilence readReport(ByteBuffer in) {

@@ -18,7 +18,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps a state machine so that each command of a session takes effect in order and only once, even if the log contains it
@@ -62,7 +64,9 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
     }
     this.stateMachine = stateMachine;
     this.codec = codec;
-    this.current = new CurrentCommand(new ResultDigest(stateMachine));
+    this.current =
+        new CurrentCommand(
+            new ResultDigest(stateMachine), () -> stateMachine.callersSince().isPresent());
     table.expireWith(expiry);
     stateMachine.attach(current);
   }
@@ -134,7 +138,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   /** Lets the wrapped state machine validate the user's command within a session entry, if there is one. */
   @Override
   public void validate(Bytes command) {
-    userCommand(command).ifPresent(stateMachine::validate);
+    userCommand(SessionCommand.decode(command).orElse(null)).ifPresent(stateMachine::validate);
   }
 
   @Override
@@ -144,7 +148,16 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
 
   @Override
   public int requiredVersion(Bytes command) {
-    return userCommand(command).map(stateMachine::requiredVersion).orElse(0);
+    SessionCommand decoded = SessionCommand.decode(command).orElse(null);
+    int version = userCommand(decoded).map(stateMachine::requiredVersion).orElse(0);
+    return decoded instanceof SessionCommand.Identified
+        ? Math.max(version, callersSince().orElse(0))
+        : version;
+  }
+
+  @Override
+  public OptionalInt callersSince() {
+    return stateMachine.callersSince();
   }
 
   @Override
@@ -158,8 +171,9 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
     stateMachine.rehearseFinalization();
   }
 
-  private static Optional<Bytes> userCommand(Bytes command) {
-    return switch (SessionCommand.decode(command).orElse(null)) {
+  private static Optional<Bytes> userCommand(@Nullable SessionCommand command) {
+    return switch (command) {
+      case SessionCommand.Identified identified -> userCommand(identified.command());
       case SessionCommand.Numbered numbered -> Optional.of(numbered.command());
       case SessionCommand.WithoutSession plain -> Optional.of(plain.command());
       case SessionCommand.Open _,
@@ -239,6 +253,8 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   public String describeCommand(Bytes command) {
     SessionCommand decoded = SessionCommand.decode(command).orElse(null);
     return switch (decoded) {
+      case SessionCommand.Identified(String caller, SessionCommand inner) ->
+          describeCommand(inner.encode()) + " by " + caller;
       case SessionCommand.Numbered numbered ->
           stateMachine.describeCommand(numbered.command())
               + " (session %d)".formatted(numbered.header().session());
@@ -264,13 +280,9 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
       return "refused: " + refused.reason();
     }
     if (result instanceof SessionResult.Applied<R> applied) {
-      SessionCommand decoded = SessionCommand.decode(command).orElse(null);
-      if (decoded instanceof SessionCommand.Numbered numbered) {
-        return stateMachine.describeResult(numbered.command(), applied.result());
-      }
-      if (decoded instanceof SessionCommand.WithoutSession withoutSession) {
-        return stateMachine.describeResult(withoutSession.command(), applied.result());
-      }
+      return userCommand(SessionCommand.decode(command).orElse(null))
+          .map(own -> stateMachine.describeResult(own, applied.result()))
+          .orElseGet(result::toString);
     }
     return result.toString();
   }

@@ -9,13 +9,14 @@ import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 
 /**
  * The replicated state. It must be deterministic: the same entries must produce the same results on every node.
  *
- * <p>All methods are called on the apply thread, one at a time, except {@link #validate}, {@link #version}, {@link #requiredVersion} and
+ * <p>All methods are called on the apply thread, one at a time, except {@link #validate}, {@link #version}, {@link #requiredVersion}, {@link #callersSince} and
  * {@link DurableStateMachine#flush}. Each call sees the effects of the previous ones, so the state needs no lock. The host
  * can replace the apply thread between two calls, and can run the state machines of different groups at the same time.
  *
@@ -69,6 +70,16 @@ public interface StateMachine<R> {
    */
   default int requiredVersion(Bytes command) {
     return 0;
+  }
+
+  /**
+   * Returns the {@link #version} that has begun to use {@link CommandContext#caller}: a constant, and empty by default. Once the group
+   * has finalized this version, a {@code RaftServer} records the callers in the log. Code of a lower version may be unable to read
+   * such entries, so for an existing group, return a version that no earlier release had. A state machine that wraps another one must
+   * forward the call. Called on any thread.
+   */
+  default OptionalInt callersSince() {
+    return OptionalInt.empty();
   }
 
   /**

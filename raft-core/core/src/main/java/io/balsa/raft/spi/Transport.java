@@ -136,6 +136,14 @@ public interface Transport extends AutoCloseable {
       throw new InvalidConfigException(getClass().getName() + " has no TLS");
     }
 
+    /**
+     * Returns the {@link Client#name} that other hosts see of a server's dialer. The calls of that server to itself, which bypass
+     * the network, have the same name.
+     */
+    default Optional<String> nameOf(NodeId self) {
+      return Optional.empty();
+    }
+
     /** Returns this kind of network for a client that has chosen plaintext for all addresses. */
     @Internal
     default Network forPlaintextClient() {

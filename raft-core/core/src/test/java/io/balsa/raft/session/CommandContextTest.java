@@ -75,6 +75,11 @@ final class CommandContextTest {
   }
 
   @Test
+  void callerNeedsADeclaration() {
+    assertThatThrownBy(publisher.context()::caller).hasMessageContaining("callersSince");
+  }
+
+  @Test
   void contextFollowsTheCommandsOfABatchAndEndsWithIt() {
     machine.publishTo(publisher);
     var _ =

@@ -3,6 +3,7 @@ package io.balsa.raft.objects;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.CommandContext;
 import java.time.Instant;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Adapts the context of a state machine to its object. Confined to the apply thread. */
@@ -34,6 +35,11 @@ final class TypedContext implements ObjectContext {
   @Override
   public long session() {
     return command().session();
+  }
+
+  @Override
+  public Optional<String> caller() {
+    return command().caller();
   }
 
   @Override

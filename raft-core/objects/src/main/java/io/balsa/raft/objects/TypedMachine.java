@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -44,6 +45,7 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
   private final String className;
   private final int version;
   private final int versionOfAllCommands;
+  private final OptionalInt callersSince;
 
   /** The digest of the latest method call's result, which replicas compare to detect divergence. */
   private long resultDigest;
@@ -64,6 +66,14 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
     this.className = state.object().getClass().getName();
     this.version = version;
     this.versionOfAllCommands = versionOfAllCommands;
+    UsesCaller usesCaller = state.object().getClass().getAnnotation(UsesCaller.class);
+    this.callersSince =
+        usesCaller == null ? OptionalInt.empty() : OptionalInt.of(usesCaller.since());
+    if (callersSince.orElse(0) > version) {
+      throw new InvalidConfigException(
+          "%s uses callers since version %d, but has version %d: raise it in ReplicatedObject.hosting"
+              .formatted(className, callersSince.getAsInt(), version));
+    }
   }
 
   /** Returns the factory for a server. Creates one machine at once, so that an unsuitable state is reported to the caller. */
@@ -149,6 +159,11 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
   public int requiredVersion(Bytes command) {
     MethodCall call = Envelopes.decode(MethodCall.parser(), command);
     return Math.max(versionOfAllCommands, operation(call, false).requiredVersion(call, version));
+  }
+
+  @Override
+  public OptionalInt callersSince() {
+    return callersSince;
   }
 
   @Override

@@ -24,6 +24,7 @@ import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.rpc.GroupNames;
+import io.balsa.raft.server.rpc.Request;
 import io.balsa.raft.server.settings.Seeds;
 import io.balsa.raft.server.settings.ServerSettings;
 import io.balsa.raft.session.SessionLimits;
@@ -46,6 +47,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -240,6 +242,7 @@ public final class RaftServer implements RaftService {
     private ArchiverConfig archiverConfig = ArchiverConfig.DEFAULT;
     private Predicate<Optional<X509Certificate>> isAdministrator = certificate -> false;
     private boolean allowsLocalAdministration;
+    private BiPredicate<Optional<String>, Request> isPermitted = (caller, request) -> true;
     private BiConsumer<String, RaftNode<?>> onOpen = (name, node) -> {};
     private Optional<ServerSettings.Factory> otherMachines = Optional.empty();
     private @Nullable Function<Path, LogStore> logStores;
@@ -423,6 +426,17 @@ public final class RaftServer implements RaftService {
       return this;
     }
 
+    /**
+     * Permits only some calls of groups and locks, and refuses the others. By default, every client that can connect may make all.
+     * Use the same rule on all hosts, because a client can choose its host. It also applies to the servers' own calls.
+     *
+     * @param isAllowed must be fast, and not block
+     */
+    public Builder allowCalls(Predicate<GroupCall> isAllowed) {
+      isPermitted = (caller, request) -> isAllowed.test(GroupCall.of(caller, request));
+      return this;
+    }
+
     /** Adds a callback for each replica with data, just before it starts: for {@link RaftMeters}, listeners or {@link RaftNode#onFailure}. */
     public Builder onOpen(BiConsumer<String, RaftNode<?>> callback) {
       onOpen = onOpen.andThen(callback);
@@ -563,6 +577,7 @@ public final class RaftServer implements RaftService {
           archives,
           archiverConfig,
           client -> (admitsLocal && client.isLocal()) || admits.test(client.certificate()),
+          isPermitted,
           onOpen);
     }
   }

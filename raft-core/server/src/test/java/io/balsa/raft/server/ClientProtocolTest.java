@@ -10,6 +10,7 @@ import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.server.rpc.GroupNames;
 import io.balsa.raft.server.rpc.Protobuf;
 import io.balsa.raft.server.rpc.Request;
 import io.balsa.raft.server.rpc.Response;
@@ -22,7 +23,9 @@ import io.balsa.raft.server.wire.ClientWire.WireRequest;
 import io.balsa.raft.server.wire.ClientWire.WireResponse;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.spi.Transport;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -108,6 +111,29 @@ final class ClientProtocolTest {
           .isEqualTo(new Outcome.Refused<>("this host is too old for the request; upgrade it"));
       var extended = WireRequest.newBuilder().setKind(Kind.LOCATE).setUnknownFields(NEW_FIELD);
       assertThat(send(network, extended)).isInstanceOf(Outcome.Committed.class);
+    }
+  }
+
+  @Test
+  void clientCannotNameACaller(@TempDir Path dir) {
+    MemoryNetwork network = new MemoryNetwork();
+    Bytes inner = SessionStateMachine.withoutSession(Bytes.EMPTY);
+    ByteBuffer forged = ByteBuffer.allocate(11 + inner.size());
+    inner.writeTo(
+        forged.put(inner.slice(0, 5).toByteArray()).put((byte) 8).putInt(1).put((byte) 'x'));
+    try (var server = MemoryServers.builder("a", "a=a", network, dir).start()) {
+      server.admin().bootstrap();
+      server.admin().awaitReady(Duration.ofMinutes(1));
+      var request =
+          WireRequest.newBuilder()
+              .setKind(Kind.PROPOSE)
+              .setGroup(GroupNames.LOCKS)
+              .setBody(
+                  Protobuf.wrap(SessionCodec.encodeCommands(List.of(Bytes.wrap(forged.array())))));
+      Bytes outcomes = ((Outcome.Committed<Bytes>) send(network, request)).result();
+      assertThat(
+              SessionCodec.decode(Protobuf.decode(WireOutcomes.parser(), outcomes).getOutcomes(0)))
+          .isEqualTo(new Outcome.Refused<>("only members may propose this command"));
     }
   }
 

@@ -4,6 +4,7 @@ import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.spi.Transport.Dialer;
+import io.balsa.raft.transport.netty.tls.CertificateNames;
 import io.balsa.raft.transport.netty.tls.ReloadingTls;
 import io.balsa.raft.transport.netty.tls.TlsContexts;
 import io.balsa.raft.transport.netty.tls.TlsSettings;
@@ -67,6 +68,15 @@ public final class NettyNetwork implements Transport.Network {
   @Override
   public NettyNetwork forPlaintextClient() {
     return plaintext();
+  }
+
+  /** With your own {@link TlsContexts}, whose certificate is hidden, returns the host's name. */
+  @Override
+  public Optional<String> nameOf(NodeId self) {
+    return tls.flatMap(contexts ->
+        contexts instanceof ReloadingTls files
+            ? files.certificate().flatMap(CertificateNames::commonName)
+            : Optional.of(self.value()));
   }
 
   @Override

@@ -15,7 +15,6 @@ import io.balsa.raft.server.wire.ClientWire.WireSubscribe;
 import io.balsa.raft.server.wire.ClientWire.WireSubscribed;
 import io.balsa.raft.session.EventSink.Published;
 import io.balsa.raft.spi.RaftRuntime;
-import io.balsa.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
@@ -28,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Serves the events of one replica. A client asks with one poll for all its subscriptions, and the feed holds the poll until
@@ -48,7 +48,6 @@ public final class EventFeed {
           EntryId.ZERO, Protobuf.encode(WireEvents.newBuilder().setHasEnded(true)));
 
   private final RaftNode<?> node;
-  private final StateMachine<?> machine;
   private final EventBuffer buffer;
   private final LongSupplier disputedAt;
   private final RaftRuntime.Lane lane;
@@ -87,13 +86,8 @@ public final class EventFeed {
   }
 
   private EventFeed(
-      RaftNode<?> node,
-      StateMachine<?> machine,
-      EventBuffer buffer,
-      LongSupplier disputedAt,
-      RaftRuntime.Lane lane) {
+      RaftNode<?> node, EventBuffer buffer, LongSupplier disputedAt, RaftRuntime.Lane lane) {
     this.node = node;
-    this.machine = machine;
     this.buffer = buffer;
     this.disputedAt = disputedAt;
     this.lane = lane;
@@ -102,12 +96,8 @@ public final class EventFeed {
 
   /** Serves the events until the node stops. */
   public static EventFeed start(
-      RaftNode<?> node,
-      StateMachine<?> machine,
-      EventBuffer buffer,
-      LongSupplier disputedAt,
-      RaftRuntime.Lane lane) {
-    EventFeed feed = new EventFeed(node, machine, buffer, disputedAt, lane);
+      RaftNode<?> node, EventBuffer buffer, LongSupplier disputedAt, RaftRuntime.Lane lane) {
+    EventFeed feed = new EventFeed(node, buffer, disputedAt, lane);
     buffer.setListener(feed::onEvents);
     node.addListener(status -> {
       if (status.leader().isEmpty()) {
@@ -121,14 +111,16 @@ public final class EventFeed {
   /**
    * Answers a {@link WireSubscribe} with the result of its query, and the log index after which the subscriber's events begin.
    * The query runs on the apply thread, so no entry comes between its state and its index.
+   *
+   * @param query answers the query from the state machine
    */
-  public CompletableFuture<Outcome<Bytes>> subscribe(Bytes request) {
+  public CompletableFuture<Outcome<Bytes>> subscribe(Bytes request, UnaryOperator<Bytes> query) {
     WireSubscribe wire = Protobuf.decode(WireSubscribe.parser(), request);
     return node.query(
         ReadMode.LINEARIZABLE,
         () -> {
           Bytes state =
-              wire.hasQuery() ? machine.query(Protobuf.unwrap(wire.getQuery())) : Bytes.EMPTY;
+              wire.hasQuery() ? query.apply(Protobuf.unwrap(wire.getQuery())) : Bytes.EMPTY;
           EntryId last = buffer.applied();
           return Response.ofQuery(
               last,

@@ -26,6 +26,7 @@ import io.balsa.raft.session.SessionGateway;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport.Client;
 import io.balsa.raft.spi.Transport.ClientHandler;
 import java.util.Map;
@@ -45,6 +46,7 @@ final class ClientService implements ClientHandler, LocalServer {
   private final Relays admin;
   private final RaftRuntime.Lane timers;
   private final CommandResponses responses;
+  private final Optional<String> ownName;
   private final Map<String, Served> groups = new ConcurrentHashMap<>();
 
   ClientService(ServerContext server, Relays admin, RaftRuntime.Lane timers) {
@@ -52,6 +54,7 @@ final class ClientService implements ClientHandler, LocalServer {
     this.server = server;
     this.admin = admin;
     this.responses = new CommandResponses(server.runtime());
+    this.ownName = server.settings().network().nameOf(server.settings().self());
   }
 
   @Override
@@ -72,14 +75,16 @@ final class ClientService implements ClientHandler, LocalServer {
   void add(
       String name,
       RaftNode<SessionResult<Bytes>> node,
+      StateMachine<Bytes> machine,
       DivergenceCheck check,
       EventFeed events,
       Predicate<Bytes> isReserved) {
     Served served =
         new Served(
             node,
+            machine,
             check,
-            new SessionGateway<>(node, limits(), isReserved),
+            new SessionGateway<>(node, limits(), isReserved, machine.callersSince()),
             events,
             new LagMonitor(node, timers));
     groups.put(name, served);
@@ -106,18 +111,24 @@ final class ClientService implements ClientHandler, LocalServer {
     }
     boolean isAdministrator =
         wire.getKind() == Kind.ADMINISTER && server.settings().isAdministrator().test(client);
-    return execute(Request.of(wire), isAdministrator).thenApply(Response::encode);
+    return execute(Request.of(wire), client.name(), isAdministrator).thenApply(Response::encode);
   }
 
   @Override
   public CompletableFuture<Response> execute(Request request, boolean isAdministrator) {
+    return execute(request, ownName, isAdministrator);
+  }
+
+  private CompletableFuture<Response> execute(
+      Request request, Optional<String> caller, boolean isAdministrator) {
     return CompletableFuture.completedFuture(request)
-        .thenCompose(received -> dispatch(received, isAdministrator))
+        .thenCompose(received -> dispatch(received, caller, isAdministrator))
         .exceptionally(failure -> outcomeOf(request, Failures.unwrap(failure)))
         .thenApply(outcome -> new Response(rank(request.group()), cluster(), outcome));
   }
 
-  private CompletableFuture<Outcome<Bytes>> dispatch(Request request, boolean isAdministrator) {
+  private CompletableFuture<Outcome<Bytes>> dispatch(
+      Request request, Optional<String> caller, boolean isAdministrator) {
     return switch (request.kind()) {
       case ADMINISTER -> admin.execute(request.body(), isAdministrator);
       case LOCATE ->
@@ -126,18 +137,21 @@ final class ClientService implements ClientHandler, LocalServer {
       case PROPOSE ->
           inGroup(
               request,
+              caller,
               served ->
                   served
                       .gateway()
-                      .propose(SessionCodec.decodeCommands(request.body()))
+                      .propose(SessionCodec.decodeCommands(request.body()), caller)
                       .thenApply(responses::first));
       case REMAINDER ->
           CompletableFuture.completedFuture(responses.next(request.body().getLong(0)));
-      case LINEARIZABLE -> inGroup(request, served -> served.query(ReadMode.LINEARIZABLE, request));
-      case LEASE -> inGroup(request, served -> served.query(ReadMode.LEASE, request));
-      case LOCAL -> inGroup(request, served -> served.queryLocally(request));
-      case SUBSCRIBE -> inGroup(request, served -> served.subscribe(request));
-      case EVENTS -> inGroup(request, served -> served.poll(request));
+      case LINEARIZABLE ->
+          inGroup(request, caller, served -> served.query(ReadMode.LINEARIZABLE, request, caller));
+      case LEASE ->
+          inGroup(request, caller, served -> served.query(ReadMode.LEASE, request, caller));
+      case LOCAL -> inGroup(request, caller, served -> served.queryLocally(request, caller));
+      case SUBSCRIBE -> inGroup(request, caller, served -> served.subscribe(request, caller));
+      case EVENTS -> inGroup(request, caller, served -> served.poll(request));
       case KIND_UNSPECIFIED, UNRECOGNIZED ->
           CompletableFuture.completedFuture(
               new Outcome.Refused<>("this host is too old for the request; upgrade it"));
@@ -145,7 +159,15 @@ final class ClientService implements ClientHandler, LocalServer {
   }
 
   private CompletableFuture<Outcome<Bytes>> inGroup(
-      Request request, Function<Served, CompletableFuture<Outcome<Bytes>>> action) {
+      Request request,
+      Optional<String> caller,
+      Function<Served, CompletableFuture<Outcome<Bytes>>> action) {
+    if (!server.settings().isPermitted().test(caller, request)) {
+      return CompletableFuture.completedFuture(
+          new Outcome.Refused<>(
+              server.name()
+                  + " doesn't permit this call by this client; see RaftServer.Builder.allowCalls"));
+    }
     Served served = groups.get(request.group());
     return served == null || served.check().isQuarantined()
         ? CompletableFuture.completedFuture(Response.rejected(RejectReason.NOT_A_MEMBER))
@@ -168,14 +190,20 @@ final class ClientService implements ClientHandler, LocalServer {
 
   private record Served(
       RaftNode<SessionResult<Bytes>> node,
+      StateMachine<Bytes> machine,
       DivergenceCheck check,
       SessionGateway<Bytes> gateway,
       EventFeed events,
       LagMonitor lag) {
 
-    CompletableFuture<Outcome<Bytes>> subscribe(Request request) {
+    CompletableFuture<Outcome<Bytes>> subscribe(Request request, Optional<String> caller) {
       lag.onRead(true);
-      return events.subscribe(request.body());
+      return events.subscribe(request.body(), query -> answer(query, caller));
+    }
+
+    /** Runs on the apply thread. */
+    private Bytes answer(Bytes query, Optional<String> caller) {
+      return gateway.queryAs(caller, () -> machine.query(query));
     }
 
     CompletableFuture<Outcome<Bytes>> poll(Request request) {
@@ -183,15 +211,16 @@ final class ClientService implements ClientHandler, LocalServer {
       return events.poll(request.body());
     }
 
-    CompletableFuture<Outcome<Bytes>> queryLocally(Request request) {
+    CompletableFuture<Outcome<Bytes>> queryLocally(Request request, Optional<String> caller) {
       NodeStatus status = node.status();
       boolean isBehind = status.appliedIndex() < Math.max(1, request.seenIndex());
-      return query(isBehind ? ReadMode.LINEARIZABLE : ReadMode.LOCAL, request);
+      return query(isBehind ? ReadMode.LINEARIZABLE : ReadMode.LOCAL, request, caller);
     }
 
-    CompletableFuture<Outcome<Bytes>> query(ReadMode mode, Request request) {
+    CompletableFuture<Outcome<Bytes>> query(
+        ReadMode mode, Request request, Optional<String> caller) {
       lag.onRead(mode != ReadMode.LOCAL);
-      return node.query(mode, request.body())
+      return node.query(mode, () -> answer(request.body(), caller))
           .thenApply(result -> {
             NodeStatus status = node.status();
             return Response.ofQuery(new EntryId(status.term(), status.appliedIndex()), result);

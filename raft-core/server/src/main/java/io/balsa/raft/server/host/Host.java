@@ -270,8 +270,9 @@ public final class Host implements AutoCloseable {
       service.add(
           name,
           node,
+          machine,
           check,
-          EventFeed.start(node, machine, events, check::disputedAt, eventLane),
+          EventFeed.start(node, events, check::disputedAt, eventLane),
           isReserved);
     }
 

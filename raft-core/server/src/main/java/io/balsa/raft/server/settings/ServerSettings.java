@@ -10,6 +10,7 @@ import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.server.rpc.GroupNames;
+import io.balsa.raft.server.rpc.Request;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport.Client;
@@ -26,6 +27,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -36,6 +38,7 @@ import java.util.function.Predicate;
  * @param wantedHosts empty if an administrator adds and removes the hosts
  * @param machines the state machines of the declared groups
  * @param imported the declared groups that wait for an import
+ * @param isPermitted decides on a request to a group, given the name of its caller
  * @param opener calls the factory of a state machine with its directory, which a simulation replaces
  */
 public record ServerSettings(
@@ -63,6 +66,7 @@ public record ServerSettings(
     Optional<Function<String, Archive>> archives,
     ArchiverConfig archiverConfig,
     Predicate<Client> isAdministrator,
+    BiPredicate<Optional<String>, Request> isPermitted,
     BiConsumer<String, RaftNode<?>> onOpen) {
   /** Opens the state machines of the groups that aren't declared. */
   public record Factory(BiFunction<String, Path, StateMachine<Bytes>> machines, int version) {}
