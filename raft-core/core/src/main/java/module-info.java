@@ -52,6 +52,7 @@ module io.balsa.raft {
       io.balsa.raft.testkit,
       io.balsa.spring;
   exports io.balsa.raft.file.format to
+      io.balsa.raft.server,
       io.balsa.raft.storage.rocksdb,
       io.balsa.raft.testkit;
   exports io.balsa.raft.fileset to
@@ -60,6 +61,7 @@ module io.balsa.raft {
   exports io.balsa.raft.protocol to
       io.balsa.raft.testkit;
   exports io.balsa.raft.protocol.log to
+      io.balsa.raft.server,
       io.balsa.raft.testkit;
   exports io.balsa.raft.protocol.quorum to
       io.balsa.raft.testkit;

@@ -666,6 +666,13 @@ public final class RaftNode<R> implements AutoCloseable {
     closer.accept(driver);
   }
 
+  /** Describes the end of the log, committed or not, with the {@linkplain SnapshotMeta#lineage lineage} of its entries. */
+  @Internal
+  public SnapshotMeta logEnd() {
+    CoreStatus status = driver.status();
+    return new SnapshotMeta(status.last(), status.membership(), 0, status.lineage().encode());
+  }
+
   private NodeStatus statusOf(CoreStatus status) {
     return new NodeStatus(
         status.self(),

@@ -163,13 +163,12 @@ class FormerReplicaTest {
     return copy;
   }
 
-  /** Finds the folder as the page describes it: the file with the group's id has its name. */
+  /** Finds the folder as the page describes it: its file {@code about} has the group's name. */
   private static Path outvotedFolder(Path host) throws IOException {
     try (Stream<Path> folders = Files.list(host.resolve("superseded"))) {
       for (Path folder : folders.toList()) {
-        String id = String.valueOf(folder.getFileName()).replaceAll("g(\\d+)-outvoted-\\d+", "$1");
-        Path marker = host.resolve("groups").resolve(id);
-        if (Files.exists(marker) && Files.readString(marker).equals("data")) {
+        if (Files.readAllLines(folder.resolve("about")).stream()
+            .anyMatch(line -> line.endsWith(" data"))) {
           return folder;
         }
       }

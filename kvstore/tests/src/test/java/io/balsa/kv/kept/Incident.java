@@ -4,7 +4,10 @@ import static io.balsa.kv.kept.ThreeHosts.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.testkit.process.Trees;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.server.stored.ReplicaRecords;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,15 +16,15 @@ import java.util.Locale;
 /** What has happened to host c of {@link ThreeHosts} when all three are killed. Each leaves other files in c's directory. */
 enum Incident {
   /** Nothing. The logs have the digests on which the replicas have agreed. */
-  NONE("groups/ID"),
+  NONE("replicas/ID"),
   WITNESS("kind"),
-  DIVERGED("diverged/ID"),
-  DIVERGED_ON_FULL_DISK("groups/ID\\.diverged"),
-  DAMAGED("damaged/ID"),
+  DIVERGED("replicas/ID"),
+  DIVERGED_ON_FULL_DISK("replicas/ID"),
+  DAMAGED("replicas/ID"),
   DAMAGED_AND_REPAIRED("superseded/gID-damaged-\\d+"),
   LOG_REPAIRED("log\\.damaged-\\d+"),
-  OUTVOTED("damaged/ID"),
-  OUTVOTED_ON_FULL_DISK("groups/ID\\.outvoted"),
+  OUTVOTED("replicas/ID"),
+  OUTVOTED_ON_FULL_DISK("replicas/ID"),
   OUTVOTED_AND_REPAIRED("superseded/gID-outvoted-\\d+");
 
   /** The sum of the commands that the group has. */
@@ -58,7 +61,9 @@ enum Incident {
       String id = hosts.groupId();
       String expected = evidence.replace("ID", id);
       cause(hosts, dir);
-      hosts.await(this + " leaves " + expected, () -> !hosts.filesOfC(expected).isEmpty());
+      hosts.await(
+          this + " leaves " + expected,
+          () -> !hosts.filesOfC(expected).isEmpty() && isRecordedIn(dir.resolve("c")));
       if (name().endsWith("REPAIRED")) {
         hosts.awaitReady();
       }
@@ -68,8 +73,21 @@ enum Incident {
     }
   }
 
+  private boolean isRecordedIn(Path host) {
+    try {
+      ReplicaRecords records = ReplicaRecords.read(Disk.ofSystem(), host);
+      return switch (this) {
+        case DIVERGED, DIVERGED_ON_FULL_DISK -> records.diverged().containsValue(GROUP);
+        case DAMAGED, OUTVOTED, OUTVOTED_ON_FULL_DISK -> records.damaged().containsValue(GROUP);
+        case NONE, WITNESS, DAMAGED_AND_REPAIRED, LOG_REPAIRED, OUTVOTED_AND_REPAIRED -> true;
+      };
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   private void cause(ThreeHosts hosts, Path dir) throws IOException {
-    hosts.hasRoomForMarkers = !name().endsWith("FULL_DISK");
+    hosts.hasRoomForCopies = name().endsWith("REPAIRED");
     switch (this) {
       case NONE, WITNESS -> {}
       case DIVERGED, DIVERGED_ON_FULL_DISK -> {

@@ -36,7 +36,7 @@ final class ThreeHosts implements AutoCloseable {
   /** The hosts with a faulty release, which adds too much. */
   final Set<String> faulty = new HashSet<>();
 
-  boolean hasRoomForMarkers = true;
+  boolean hasRoomForCopies = true;
 
   private final Application application;
   private final Path dir;
@@ -111,7 +111,7 @@ final class ThreeHosts implements AutoCloseable {
         Disk.class,
         (proxy, method, arguments) -> {
           if (method.getName().equals("replace")) {
-            if (!hasRoomForMarkers && arguments[0].toString().matches(".*/c/(damaged|diverged)")) {
+            if (!hasRoomForCopies && arguments[0].toString().matches(".*/c/superseded/.*")) {
               throw new IOException("No space left on device");
             }
             String content = new String((byte[]) arguments[2], ISO_8859_1);

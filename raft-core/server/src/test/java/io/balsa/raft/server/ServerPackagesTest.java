@@ -28,11 +28,13 @@ final class ServerPackagesTest {
           Map.entry("admin", List.of("client", "metadata", "rpc")),
           Map.entry("controller", List.of("metadata", "settings")),
           Map.entry("divergence", List.of("settings")),
-          Map.entry("former", List.of("metadata")),
+          Map.entry("stored", List.of("divergence", "metadata")),
+          Map.entry("former", List.of("stored", "metadata")),
           Map.entry(
               "host",
               List.of(
                   "former",
+                  "stored",
                   "divergence",
                   "controller",
                   "locks",

@@ -24,6 +24,8 @@ public final class TwoSlotFile implements AutoCloseable {
     }
   }
 
+  private static final int DIRECT_BYTES_MAX = 512;
+
   private final Path path;
   private final Disk.File file;
   private final Layout layout;
@@ -34,10 +36,14 @@ public final class TwoSlotFile implements AutoCloseable {
     this.path = path;
     this.file = file;
     this.layout = layout;
-    this.slot = ByteBuffer.allocateDirect(layout.slotBytes());
+    // Large slots belong to files that are opened for each write. Their direct buffers would pile
+    // up.
+    this.slot =
+        layout.slotBytes() <= DIRECT_BYTES_MAX
+            ? ByteBuffer.allocateDirect(layout.slotBytes())
+            : ByteBuffer.allocate(layout.slotBytes());
   }
 
-  /** Opens the file with {@link Disk.Access#READ} or {@link Disk.Access#CREATE}. */
   public static TwoSlotFile open(Disk disk, Path path, Disk.Access access, Layout layout) {
     return FileCalls.call(
         "open", path, () -> new TwoSlotFile(path, disk.open(path, access), layout));

@@ -118,6 +118,12 @@ public final class Lineage {
     return at < 0 ? EntryId.ZERO : new EntryId(starts[at + TERM], starts[at + INDEX]);
   }
 
+  /** Returns the first entry of the earliest term that begins after this index, or {@link EntryId#ZERO}. */
+  public EntryId startAfter(long index) {
+    int at = latestAtMost(INDEX, index) + FIELDS;
+    return at == starts.length ? EntryId.ZERO : new EntryId(starts[at + TERM], starts[at + INDEX]);
+  }
+
   /** Returns the first entry of the oldest remembered term, or {@link EntryId#ZERO}. */
   public EntryId earliestStart() {
     return starts.length == 0 ? EntryId.ZERO : new EntryId(starts[TERM], starts[INDEX]);

@@ -142,11 +142,7 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
     if (versions.initialMax().isEmpty()) {
       report.setVersion(versions.finalized());
     }
-    boolean hasArrived =
-        isPrepared()
-            && leader.membership().voters().equals(ids(group.getPlacesList()))
-            && nextChange().isEmpty();
-    if (hasArrived) {
+    if (hasArrived()) {
       report
           .setSettled(group.getGeneration())
           .clearFormerPlaces()
@@ -154,6 +150,15 @@ public record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader)
           .addAllHolders(new TreeSet<>(group.getPlacesList()));
     }
     return new Stops(report.build()).retain(report.getHoldersList()::contains);
+  }
+
+  /** Returns whether the group has committed the membership that the metadata assigns to it. */
+  public boolean hasArrived() {
+    return isCommitted()
+        && countsAsHistory()
+        && isPrepared()
+        && leader.membership().voters().equals(ids(group.getPlacesList()))
+        && nextChange().isEmpty();
   }
 
   /**

@@ -19,6 +19,8 @@ public record FormerData(
     OUTVOTED,
     /** The replica was deleted from this host without proof that its group has its history. */
     UNPROVEN,
+    /** The group has all commands that the replica knew to be committed, but has replaced the entries after them. */
+    UNCOMMITTED,
     /** A recovery from a lost majority has continued without the replica. */
     RECOVERY,
     /** The replica was damaged, or had diverged. Its group has all its commands. The copy may be incomplete. */
@@ -36,7 +38,7 @@ public record FormerData(
     public boolean awaitsOperator() {
       return switch (this) {
         case OUTVOTED, UNPROVEN, DAMAGED_LOG_UNPROVEN, UNKNOWN -> true;
-        case RECOVERY, DAMAGED, UNCOMPARED, DAMAGED_LOG -> false;
+        case UNCOMMITTED, RECOVERY, DAMAGED, UNCOMPARED, DAMAGED_LOG -> false;
       };
     }
   }

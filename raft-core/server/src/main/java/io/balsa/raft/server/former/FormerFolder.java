@@ -83,6 +83,7 @@ public record FormerFolder(
     return switch (reason) {
       case OUTVOTED -> "-outvoted-";
       case UNPROVEN -> ".unproven-";
+      case UNCOMMITTED -> "-uncommitted-";
       case RECOVERY -> "-";
       case DAMAGED -> "-damaged-";
       case UNCOMPARED -> "-uncompared-";

@@ -1,14 +1,12 @@
 package io.balsa.raft.server.former;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Internal;
 import io.balsa.raft.server.former.FormerData.Reason;
 import io.balsa.raft.server.former.FormerFolder.Part;
-import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.stored.DirectoryFormat;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Path;
@@ -44,7 +42,6 @@ public record FormerFolders(Disk disk, Path directory) {
 
   private static final String ABOUT = "about";
   private static final Pattern UNFINISHED = Pattern.compile("g(\\d{1,18})\\.tmp");
-  private static final Pattern MARKER = Pattern.compile("(\\d{1,18})(\\.diverged|\\.outvoted)?");
 
   /** How many copies of {@link Reason#DAMAGED_LOG} a host keeps. */
   private static final int DAMAGED_LOGS_MAX = 2;
@@ -68,7 +65,8 @@ public record FormerFolders(Disk disk, Path directory) {
       }
     }
     addRepairs(found);
-    Map<Long, String> names = found.isEmpty() ? Map.of() : groupNames();
+    Map<Long, String> names =
+        found.isEmpty() ? Map.of() : new DirectoryFormat(disk, directory).groupNames();
     return found.values().stream()
         .map(copy -> copy.withNames(names))
         .sorted(Comparator.comparingLong(FormerFolder::millis))
@@ -122,20 +120,6 @@ public record FormerFolders(Disk disk, Path directory) {
         copy = FormerFolder.ofAll(repair.getKey().reason(), millis++, repair.getValue());
       } while (found.putIfAbsent(copy.name(), copy) != null);
     }
-  }
-
-  /** Reads the names of the host's groups from their marker files. */
-  private Map<Long, String> groupNames() throws IOException {
-    Map<Long, String> names = new TreeMap<>(Map.of(Metadata.GROUP, Metadata.NAME));
-    for (Path markers : List.of(directory.resolve("groups"), directory.resolve("deleted"))) {
-      for (String file : namesIn(markers)) {
-        Matcher id = MARKER.matcher(file);
-        if (id.matches()) {
-          names.put(Long.valueOf(id.group(1)), new String(disk.read(markers.resolve(file)), UTF_8));
-        }
-      }
-    }
-    return names;
   }
 
   /** Returns where a part of the copy is. It may not exist. */

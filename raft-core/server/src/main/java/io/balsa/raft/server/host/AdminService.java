@@ -61,6 +61,7 @@ final class AdminService {
   private final ServerContext server;
   private final Replicas replicas;
   private final ReplicaRepairs repairs;
+  private final ReplicaRecoveries recoveries;
   private final DivergedReplicas diverged;
   private final Archives archives;
   private final RaftRuntime.Lane lane;
@@ -82,6 +83,7 @@ final class AdminService {
     this.server = server;
     this.replicas = replicas;
     this.repairs = repairs;
+    this.recoveries = new ReplicaRecoveries(server, replicas);
     this.diverged = new DivergedReplicas(server, replicas);
     this.archives = archives;
     this.lane = lane;
@@ -174,10 +176,11 @@ final class AdminService {
           startOnReplica(
               request.getRecover(),
               replica ->
-                  replicas.recover(
+                  recoveries.recover(
                       replica.getGroup(), replica.getEpoch(), replica.getKnownEpoch()));
       case DISCARD ->
-          onReplica(request.getDiscard(), replica -> replicas.discardMetadata(replica.getEpoch()));
+          startOnReplica(
+              request.getDiscard(), replica -> recoveries.discardMetadata(replica.getEpoch()));
       case KEEP_REPLICA -> onReplica(request.getKeepReplica(), diverged::keep);
       case REPLACE_REPLICA -> onReplica(request.getReplaceReplica(), diverged::replace);
       case FINALIZE_UPGRADE -> finalizeUpgrade(request.getFinalizeUpgrade());
@@ -229,12 +232,15 @@ final class AdminService {
               .keySet()
               .forEach(host -> report.addWantedHosts(host.value()));
           reports.forEach(replica -> report.addReplicas(replica.join()));
-          replicas.failures.forEach((group, failure) ->
-              report
-                  .addReplicasBuilder()
-                  .setGroup(group)
-                  .setFailure(failure)
-                  .setFailureCause(replicas.failures.causeOf(group).name()));
+          replicas.forEachState((group, state) ->
+              state
+                  .whyClosed()
+                  .ifPresent(failure ->
+                      report
+                          .addReplicasBuilder()
+                          .setGroup(group)
+                          .setFailure(failure)
+                          .setFailureCause(state.causeOfFailure().name())));
           report.getReplicasBuilderList().forEach(repairs::explain);
           report.getReplicasBuilderList().forEach(diverged::explain);
           report.getReplicasBuilderList().forEach(replicas.rehearsals::explain);

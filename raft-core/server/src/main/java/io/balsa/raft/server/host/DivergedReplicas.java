@@ -10,6 +10,7 @@ import io.balsa.raft.server.divergence.Finding;
 import io.balsa.raft.server.divergence.Loss;
 import io.balsa.raft.server.problem.RefusedException;
 import io.balsa.raft.server.rpc.Obstacles;
+import io.balsa.raft.server.stored.Damage;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import java.util.List;
@@ -47,8 +48,8 @@ record DivergedReplicas(ServerContext server, Replicas replicas) {
   void replace(AdminRequest.Replica request) {
     long group = request.getGroup();
     Optional<Finding> finding = server.checks().of(group).flatMap(DivergenceCheck::finding);
-    Replica replica = replicas.get(group);
-    if (finding.isEmpty() || replica == null || replicas.tasks.isBusy(group)) {
+    if (finding.isEmpty()
+        || !(replicas.stateOf(group) instanceof ReplicaState.Open(Replica replica))) {
       throw new RefusedException(
           Obstacles.inProgress(server.name() + " runs no such diverged replica"));
     }
@@ -65,7 +66,8 @@ record DivergedReplicas(ServerContext server, Replicas replicas) {
       var _ = replica.node().orElseThrow().changeMembership(demotion(status));
       throw new IllegalStateException("its replica is giving up its vote");
     }
-    replicas.giveUp(group, "it has diverged, and an administrator has requested its repair");
+    String reason = "it has diverged, and an administrator has requested its repair";
+    replicas.on(group, new ReplicaEvent.GiveUp(new Damage(Damage.Kind.CORRUPT, reason)));
   }
 
   /**

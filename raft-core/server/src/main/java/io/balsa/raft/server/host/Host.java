@@ -132,7 +132,6 @@ public final class Host implements AutoCloseable {
 
   private void start() {
     context.metadata().onChange(agent::wake);
-    replicas.outvotings.start();
     replicas.openStored();
     CompletableFuture<Void> opened = context.host().cluster().thenAcceptAsync(this::onJoined, lane);
     if (identity().cluster() != NO_CLUSTER) {

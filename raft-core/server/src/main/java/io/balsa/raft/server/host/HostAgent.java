@@ -12,6 +12,8 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.controller.Controller;
 import io.balsa.raft.server.controller.GroupMove;
+import io.balsa.raft.server.host.ReplicaEvent.Delete;
+import io.balsa.raft.server.host.ReplicaEvent.Disposal;
 import io.balsa.raft.server.metadata.HolderRelease;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.NewGroups;
@@ -29,12 +31,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -155,7 +156,7 @@ final class HostAgent {
   private void run() {
     for (Runnable step :
         List.<Runnable>of(
-            replicas.tasks::finish,
+            replicas::finishTasks,
             replicas::reopenMetadata,
             repairs::advance,
             this::followMetadata)) {
@@ -195,13 +196,13 @@ final class HostAgent {
    * their data, and open again once this host follows the cluster's metadata.
    */
   private void closeOnlyVoters() {
-    for (Replica replica : List.copyOf(replicas.all())) {
+    for (Replica replica : replicas.all()) {
       NodeStatus status = replica.status();
       if (replica.id().value() != Metadata.GROUP
           && replica.isRunning()
           && status.isLeader()
           && status.membership().voters().size() == 1) {
-        replicas.closeThen(replica.id().value(), () -> {});
+        replicas.on(replica.id().value(), new ReplicaEvent.Close());
       }
     }
   }
@@ -234,7 +235,7 @@ final class HostAgent {
         report = replicas.rehearsals.accept(report);
         if (!report.equals(group)) {
           change.addGroups(report);
-        } else if (Metadata.isSettled(group) && !replicas.tasks.isBusy(group.getId())) {
+        } else if (Metadata.isSettled(group) && !replicas.isBusy(group.getId())) {
           followed.put(group.getId(), group);
         }
       }
@@ -247,14 +248,16 @@ final class HostAgent {
     // with a new data directory can't confirm that for its former directory.
     HolderRelease release =
         isReplaced(metadata) ? HolderRelease.UNCONFIRMED : HolderRelease.CONFIRMED;
-    List<GroupRecord> stopped =
-        metadata.groups().values().stream()
-            .filter(group -> group.getState() != State.LIVE)
-            .filter(group -> replicas.get(group.getId()) == null)
-            .filter(group -> !replicas.tasks.isBusy(group.getId()))
-            .filter(group -> !replicas.files.running.containsKey(group.getId()))
-            .toList();
-    change.addAllGroups(release.apply(stopped, server.name()::equals));
+    for (GroupRecord group : metadata.groups().values()) {
+      if (group.getState() != State.LIVE && replicas.isStoppedForGood(group.getId())) {
+        GroupRecord report = withOwnHistory(group);
+        report =
+            release.apply(List.of(report), server.name()::equals).stream().findAny().orElse(report);
+        if (!report.equals(group)) {
+          change.addGroups(report);
+        }
+      }
+    }
     NodeStatus status = node.status();
     if (metadata.isBlank() || !recordForgotten(metadata, change)) {
       if (Metadata.isEmpty(change) && status.isLeader()) {
@@ -288,34 +291,47 @@ final class HostAgent {
     }
   }
 
+  /** Returns the record of a deleted group with the history of this host's replica, once that is known. */
+  private GroupRecord withOwnHistory(GroupRecord group) {
+    return group.getState() == State.DELETED
+            && replicas.stateOf(group.getId()) instanceof ReplicaState.Closed(var committed)
+            && committed.isPresent()
+        ? Proofs.withStoppedReplica(group, committed.get())
+        : group;
+  }
+
   /** Opens, stops or deletes this host's replica of a group. */
   private void follow(GroupRecord group) {
     long id = group.getId();
-    boolean isStored = replicas.files.isStored(id);
+    boolean isStored = replicas.records.isStored(id);
     Replica replica = replicas.get(id);
     if (group.getState() == State.PURGED && isStored && replica == null) {
-      if (replicas.failures.hasFailedCopy(id)) {
-        replicas.files.markDeleted(id, group.getName()); // A new group may need the name meanwhile.
-      }
-      replicas.deletions.delete(id);
+      replicas.on(id, new Delete(new Disposal.Purged(group)));
     } else if (group.getState() != State.LIVE && isStored) {
-      replicas.closeThen(id, () -> {});
-      // Marks the replica as deleted without waiting for it to close. Even if its state machine
-      // blocks, a restart must not open it again.
-      replicas.files.markDeleted(id, group.getName());
-    } else if (group.getState() == State.LIVE && !replicas.tasks.isBusy(id)) {
+      replicas.on(id, new ReplicaEvent.GroupDeleted());
+      replicas.on(id, new ReplicaEvent.Inspect());
+    } else if (group.getState() == State.LIVE && !replicas.isBusy(id)) {
       if (replica != null && replica.isSupersededBy(group)) {
         log.warn(
             "{}: replacing its replica of {}, because the group was recovered without it",
             server.name(),
             group.getName());
-        replicas.deletions.setAside(id);
+        replicas.on(id, new Delete(new Disposal.Superseded(group)));
       } else if (group.getHoldersList().contains(server.name())) {
         replicas.ensureOpen(group);
-      } else if (isStored && Metadata.isSettled(group)) {
-        replicas.deletions.deleteIfNotAfter(group);
+      } else if (isStored && Metadata.isSettled(group) && mayHaveLeft(group, replica)) {
+        replicas.on(id, new Delete(new Disposal.MovedAway(group, replica != null)));
       }
     }
+  }
+
+  /**
+   * Returns whether it is time to delete a replica that has moved away. If a leader of an earlier release has finished the move,
+   * the replica waits until a later one reports its log.
+   */
+  private boolean mayHaveLeft(GroupRecord group, @Nullable Replica replica) {
+    return (server.settings().isWitness() || Proofs.isRecorded(group))
+        && (replica == null || !ReplicaDeletions.isAfter(replica.status().membership(), group));
   }
 
   /**
@@ -324,7 +340,7 @@ final class HostAgent {
    */
   private GroupRecord lead(Metadata metadata, GroupRecord group) {
     Replica replica = replicas.get(group.getId());
-    if (replica == null || !replica.isRunning() || replicas.tasks.isBusy(group.getId())) {
+    if (replica == null || !replica.isRunning() || replicas.isBusy(group.getId())) {
       return group;
     }
     NodeStatus status = replica.status();
@@ -334,6 +350,10 @@ final class HostAgent {
     RaftNode<?> node = replica.node().orElseThrow();
     GroupMove move = new GroupMove(metadata, group, status);
     GroupRecord report = move.report();
+    if (group.getId() != Metadata.GROUP
+        && (move.hasArrived() || report.getEpoch() > group.getEpoch())) {
+      report = Proofs.withLeadersLog(report, History.of(node.logEnd()));
+    }
     if (report.equals(group) && !moves.containsKey(group.getId())) {
       move.nextChange()
           .filter(next ->
@@ -401,7 +421,7 @@ final class HostAgent {
   private boolean mayReopenReleasedGroup(Metadata metadata) {
     return metadata.groups().values().stream()
         .filter(group -> group.getState() != State.LIVE)
-        .filter(group -> replicas.files.running.containsKey(group.getId()))
+        .filter(group -> replicas.records.isRunning(group.getId()))
         .anyMatch(group -> !group.getHoldersList().contains(server.name()));
   }
 
@@ -419,15 +439,11 @@ final class HostAgent {
 
   /** Records one stored group that a recovery of the metadata has lost, if there is any. Returns false if none is left. */
   private boolean recordForgotten(Metadata metadata, MetadataChange.Builder change) {
-    if (replicas.tasks.busyGroups().stream()
-        .anyMatch(id -> !metadata.groups().containsKey(id) && replicas.isInTransition(id))) {
+    if (!metadata.groups().keySet().containsAll(replicas.inTransition())) {
       return true; // Its task decides what is stored.
     }
-    SortedMap<Long, String> stored = new TreeMap<>();
-    Stream.of(replicas.files.deleted, replicas.files.running)
-        .flatMap(marks -> marks.entrySet().stream())
-        .filter(mark -> !metadata.groups().containsKey(mark.getKey()))
-        .forEach(mark -> stored.put(mark.getKey(), mark.getValue()));
+    SortedMap<Long, String> stored = replicas.records.stored();
+    stored.keySet().removeIf(metadata.groups()::containsKey);
     for (Map.Entry<Long, String> group : stored.entrySet()) {
       Replica replica = replicas.get(group.getKey());
       Membership members =
@@ -439,7 +455,7 @@ final class HostAgent {
             GroupMove.adopt(forgotten(metadata, group.getKey(), group.getValue()), members));
         return true;
       }
-      replicas.deletions.delete(group.getKey()); // It has received nothing yet.
+      replicas.on(group.getKey(), new Delete(new Disposal.Forgotten()));
     }
     return !stored.isEmpty();
   }
@@ -450,7 +466,7 @@ final class HostAgent {
    */
   private GroupRecord forgotten(Metadata metadata, long id, String name) {
     boolean isDeleted =
-        replicas.files.deleted.containsKey(id)
+        !replicas.records.isRunning(id)
             || metadata.named(name).anyMatch(other -> other.getState() == State.LIVE);
     log.warn(
         "{}: the metadata has lost the group {} (g{}); recording it again{}",

@@ -19,6 +19,8 @@ import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.settings.ServerSettings;
+import io.balsa.raft.server.stored.DirectoryFormat;
+import io.balsa.raft.server.stored.ReplicaRecords;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.SnapshotStore;
@@ -55,6 +57,7 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
     try {
       // Comes first: a repair, or the opening of one store, would change the data of another
       // version.
+      new DirectoryFormat(disk, root).requireSupported();
       VersionStamp.requireSupported(disk, log());
       VersionStamp.requireSupported(disk, snapshots());
       disk.createDirectories(root);
@@ -81,6 +84,11 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
 
   /** Returns the result of the opener, after a repair if one is necessary. The opener must close everything if it fails. */
   <T> T openRepaired(Supplier<T> opener) {
+    try {
+      new DirectoryFormat(disk, root).upgrade(settings.self().value(), settings.isWitness());
+    } catch (IOException e) {
+      throw unusable(e);
+    }
     repairRecordedDamage();
     try {
       return opener.get();
@@ -133,7 +141,7 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
     if (new DirectoryLocation(disk, root).isElsewhere(settings.endpoint())) {
       throw new IOException("it has last run at another endpoint, so it may be a copy");
     }
-    SortedMap<Long, String> groups = ReplicaFiles.listRunning(disk, root);
+    SortedMap<Long, String> groups = ReplicaRecords.read(disk, root).running();
     groups.put(Metadata.GROUP, Metadata.NAME);
     try (Transport transport = settings.network().transport(settings.self(), settings.endpoint())) {
       QuorumProbe probe =
@@ -154,7 +162,8 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
   public void clear() throws IOException {
     repair.clear(log(), List.of(snapshots(), states()), ReplicaFiles.mayHaveOnlyCopy(disk, root));
     new FormerFolders(disk, root).keepUnfinished(runtime.currentTimeMillis());
-    ReplicaFiles.deleteMarks(disk, root);
+    disk.deleteAll(root.resolve(ReplicaRecords.DIRECTORY));
+    disk.force(root);
   }
 
   /** Fails if the log belongs to another host, whose votes it may contain. */
@@ -181,8 +190,8 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
       throw new DataCorruptionException(log() + " has data, but has lost its identity");
     }
     try {
-      // The metadata's replica has no marker file, so only its snapshot can show that it exists.
-      if (!ReplicaFiles.listRunning(disk, root).isEmpty()
+      // Each directory has a record for the metadata, so only a snapshot shows that it has data.
+      if (!ReplicaRecords.read(disk, root).running().isEmpty()
           || snapshots.latest(GroupId.of(Metadata.GROUP)).isPresent()) {
         String problem = log() + " is empty, although the directory has replicas";
         throw settings.config().refillEmptyDirectory()

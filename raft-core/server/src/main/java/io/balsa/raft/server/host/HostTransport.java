@@ -15,7 +15,7 @@ import java.util.OptionalInt;
  * The transport as Raft sees it: the address book filters its endpoints, a {@link QuorumProbe} receives the messages for a
  * damaged replica, and diverged replicas send no snapshots. Thread-safe.
  *
- * @param probes by group; {@link ReplicaRepairs} adds and removes them
+ * @param probes by group; {@link Replicas} adds and removes them
  */
 record HostTransport(
     Transport transport,

@@ -167,8 +167,7 @@ public final class Imports {
    * false if the group has already started.
    */
   private boolean ifWaiting(GroupRecord group, Supplier<CompletableFuture<Boolean>> step) {
-    Executor whenIdle =
-        task -> lane.execute(() -> replicas.tasks.whenIdle(group.getId()).execute(task));
+    Executor whenIdle = task -> lane.execute(() -> replicas.whenIdle(group.getId()).execute(task));
     Runnable open =
         () -> {
           if (isReserved(group)) {
@@ -239,7 +238,7 @@ public final class Imports {
           log.info("{}: imported {}", server.name(), group.getName());
           return true;
         },
-        replicas.tasks.whenIdle(group.getId()));
+        replicas.whenIdle(group.getId()));
   }
 
   private static void write(Snapshot state, SnapshotStore.Writer writer) {

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,7 +32,7 @@ final class Rehearsals {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
   private final String self;
-  private final Map<Long, Replica> replicas;
+  private final LongFunction<@Nullable Replica> replicas;
   private final RaftRuntime.Lane timers;
 
   /** The group and the class of each replica, for messages. */
@@ -46,7 +47,7 @@ final class Rehearsals {
    */
   private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
 
-  Rehearsals(String self, Map<Long, Replica> replicas, RaftRuntime.Lane timers) {
+  Rehearsals(String self, LongFunction<@Nullable Replica> replicas, RaftRuntime.Lane timers) {
     this.self = self;
     this.replicas = replicas;
     this.timers = timers;
@@ -135,6 +136,6 @@ final class Rehearsals {
   }
 
   private Optional<RaftNode<?>> nodeOf(long group) {
-    return Optional.ofNullable(replicas.get(group)).flatMap(Replica::node);
+    return Optional.ofNullable(replicas.apply(group)).flatMap(Replica::node);
   }
 }

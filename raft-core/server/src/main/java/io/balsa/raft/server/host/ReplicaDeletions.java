@@ -1,120 +1,145 @@
 package io.balsa.raft.server.host;
 
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.RestoredState;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
-import io.balsa.raft.server.host.ReplicaTasks.Kind;
+import io.balsa.raft.server.former.FormerData.Reason;
+import io.balsa.raft.server.host.Proofs.Proof;
+import io.balsa.raft.server.host.ReplicaEvent.Disposal;
+import io.balsa.raft.server.host.ReplicaEvent.Result;
+import io.balsa.raft.server.host.ReplicaState.Failure;
 import io.balsa.raft.server.metadata.GroupTags;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.stored.Damage;
+import io.balsa.raft.server.stored.ReplicaRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
-import java.util.Objects;
+import io.balsa.raft.spi.SnapshotStore;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes replicas in the background. Whatever the reason, an outvoted replica is first copied to the {@link SupersededReplicas},
- * because it may have the only copy of some commands (decision 85). Used on the lane of the {@link HostAgent}.
+ * Deletes closed replicas from the stores. Without {@linkplain Proofs proof} that its group has its history, a replica is first
+ * copied to the {@link SupersededReplicas} (decision 85). Methods block; calls for the same group must not overlap.
  */
-final class ReplicaDeletions {
+record ReplicaDeletions(ServerContext server, ReplicaFiles files) {
   private static final Logger log = LoggerFactory.getLogger(ReplicaDeletions.class);
 
-  /** When a deletion keeps a copy of the replica. */
-  private enum Copy {
-    ALWAYS,
-    IF_OUTVOTED
+  /** Returns whether a membership is newer than the group's last finished move, which this host's metadata may not know yet. */
+  static boolean isAfter(Membership members, GroupRecord group) {
+    return GroupTags.of(members).getGeneration() > group.getSettled();
   }
 
-  private final ServerContext server;
-  private final Replicas replicas;
-
-  ReplicaDeletions(ServerContext server, Replicas replicas) {
-    this.server = server;
-    this.replicas = replicas;
-  }
-
-  /** Deletes a replica that its group no longer needs. */
-  void delete(long group) {
-    start(group, () -> deleteClosed(group, Copy.IF_OUTVOTED));
-  }
-
-  /** Deletes a replica that is damaged, or whose history a recovery has replaced, and keeps a copy. */
-  void setAside(long group) {
-    start(group, () -> deleteClosed(group, Copy.ALWAYS));
-  }
-
-  /**
-   * Deletes a replica that has moved away, unless its log shows that it was added again in a later generation. It is closed
-   * first, so that it can't become a voter after the check.
-   */
-  void deleteIfNotAfter(GroupRecord group) {
-    Predicate<Membership> isAfter =
-        members -> GroupTags.of(members).getGeneration() > group.getSettled();
-    long id = group.getId();
-    Replica replica = replicas.get(id);
-    if (replica != null && isAfter.test(replica.status().membership())) {
-      return;
-    }
-    Optional<Runnable> reopening =
-        replica == null ? Optional.empty() : Optional.of(() -> replicas.reopen(group));
-    start(
-        id,
-        () -> isAfter.test(storedMembership(id)) ? reopening : deleteClosed(id, Copy.IF_OUTVOTED));
-  }
-
-  /** Closes a replica, and then runs the deletion as its task. Has no effect during the pause after a failed copy. */
-  private void start(long group, Supplier<Optional<Runnable>> deletion) {
-    if (!replicas.failures.hasFailedCopy(group)) {
-      replicas.closeThen(group, () -> replicas.tasks.start(group, Kind.DELETE, deletion));
-    }
-  }
-
-  /** Returns the step that follows on the lane; empty if the replica stays because its copy has failed. */
-  private Optional<Runnable> deleteClosed(long group, Copy copy) {
+  Result delete(long group, Disposal disposal) {
     GroupId id = GroupId.of(group);
-    // After an interrupted deletion, a second copy would replace the first with an empty one.
-    boolean mayBeOnlyCopy =
-        replicas.files.isOutvoted(group) && !server.host().deletedGroups().contains(id);
-    if ((copy == Copy.ALWAYS || mayBeOnlyCopy) && !tryCopy(id)) {
-      return Optional.empty();
+    if (disposal instanceof Disposal.Repaired(Damage damage)) {
+      files.records.markDamaged(group, damage);
+      files.superseded.keepOnlyLatest(id);
+    }
+    // The replica is closed by now, so it can't become a voter after this check.
+    Optional<StoredLog> stored = read(id);
+    if (disposal instanceof Disposal.MovedAway(GroupRecord record, boolean wasOpen)
+        && stored.filter(it -> isAfter(it.membership().membership(), record)).isPresent()) {
+      return wasOpen ? new ReplicaEvent.StillNeeded() : new ReplicaEvent.Aborted();
+    }
+    try {
+      reasonToKeep(id, disposal, stored).ifPresent(reason -> copy(id, reason));
+    } catch (StorageException e) {
+      String failure =
+          "it must be replaced, but the host "
+              + e.getMessage()
+              + ". Make room for its log and snapshot; the host tries again every minute";
+      log.error(
+          "{}: its replica of {} has stopped: {}",
+          server.name(),
+          files.records.nameOf(group),
+          failure);
+      return new ReplicaEvent.Failed(new Failure(Failure.Kind.NO_COPY, failure));
     }
     server.host().deleteGroup(id);
-    replicas.files.forget(group);
-    return Optional.of(() -> replicas.forgetDeleted(group));
+    files.forget(group);
+    return new ReplicaEvent.Deleted();
   }
 
-  private boolean tryCopy(GroupId id) {
-    ReplicaFiles files = replicas.files;
+  /** Deletes the replica of the metadata group after a recovery without it. Its next opening finishes the copy. */
+  void discardMetadata() {
+    GroupId id = GroupId.of(Metadata.GROUP);
+    copy(id, Reason.RECOVERY);
+    server.host().deleteGroup(id);
+  }
+
+  private Optional<Reason> reasonToKeep(GroupId id, Disposal disposal, Optional<StoredLog> stored) {
+    // After an interrupted deletion, a second copy would replace the first with an empty one.
+    if (server.host().deletedGroups().contains(id) && !(disposal instanceof Disposal.Repaired)) {
+      return Optional.empty();
+    } else if (files.records.of(id.value()).filter(ReplicaRecord::isOutvoted).isPresent()) {
+      return Optional.of(Reason.OUTVOTED);
+    }
+    Proof proof =
+        server.settings().isWitness()
+            ? Proof.WHOLE_LOG // It has no commands.
+            : stored.map(found -> proofFor(disposal, found)).orElse(Proof.NONE);
+    return switch (disposal) {
+      case Disposal.Repaired _ -> Optional.of(Reason.DAMAGED);
+      case Disposal.Superseded _ ->
+          Optional.of(proof == Proof.NONE ? Reason.UNPROVEN : Reason.RECOVERY);
+      case Disposal.MovedAway _, Disposal.Purged _, Disposal.Forgotten _ ->
+          switch (proof) {
+            case WHOLE_LOG -> Optional.empty();
+            case COMMITTED_ENTRIES -> Optional.of(Reason.UNCOMMITTED);
+            case NONE -> Optional.of(Reason.UNPROVEN);
+          };
+    };
+  }
+
+  private Proof proofFor(Disposal disposal, StoredLog stored) {
+    NodeId self = server.settings().self();
+    return switch (disposal) {
+      case Disposal.MovedAway(GroupRecord group, _) -> Proofs.ofLiveGroup(group, stored, self);
+      case Disposal.Superseded(GroupRecord group) -> Proofs.ofLiveGroup(group, stored, self);
+      case Disposal.Purged(GroupRecord group) -> Proofs.ofPurgedGroup(group, stored, self);
+      case Disposal.Forgotten _, Disposal.Repaired _ ->
+          stored.whole().index() == 0 ? Proof.WHOLE_LOG : Proof.NONE;
+    };
+  }
+
+  private void copy(GroupId id, Reason reason) {
+    String name = files.records.nameOf(id.value());
+    server
+        .host()
+        .useStores(
+            id, (store, snapshots) -> files.superseded.begin(id, name, reason, store, snapshots));
+  }
+
+  /** Returns the entries that a replica knows to be committed; none if its log is unreadable. */
+  History committed(long group) {
+    return read(GroupId.of(group)).map(StoredLog::committed).orElse(History.NONE);
+  }
+
+  /** Returns empty if the log is damaged. */
+  private Optional<StoredLog> read(GroupId id) {
+    AtomicReference<StoredLog> stored = new AtomicReference<>();
     try {
-      files.storeOutvoting(id.value()); // Otherwise, a crash would leave a copy that expires.
       server
           .host()
           .useStores(
               id,
-              (store, snapshots) ->
-                  files.superseded.begin(
-                      id,
-                      files.nameOf(id.value()),
-                      files.reasonToKeep(id.value()),
-                      store,
-                      snapshots));
-      return true;
-    } catch (StorageException e) {
-      String failure = replicas.failures.addFailedCopy(id.value(), e);
-      log.error("{}: its replica of {} has stopped: {}", server.name(), id, failure);
-      return false;
+              (store, snapshots) -> stored.set(StoredLog.read(id, store, latest(id, snapshots))));
+    } catch (DataCorruptionException e) {
+      log.warn("{}: can't read the log of {}", server.name(), files.records.nameOf(id.value()), e);
     }
+    return Optional.ofNullable(stored.get());
   }
 
-  /** Returns the newest membership in the log of a closed replica. */
-  private Membership storedMembership(long group) {
-    GroupId id = GroupId.of(group);
-    AtomicReference<RestoredState> read = new AtomicReference<>();
-    server.host().useStores(id, (store, snapshots) -> read.set(store.open(id)));
-    RestoredState stored = Objects.requireNonNull(read.get());
-    return stored.membershipAt(stored.lastIndex()).membership();
+  private static Optional<SnapshotMeta> latest(GroupId id, SnapshotStore snapshots) {
+    try {
+      return snapshots.latest(id);
+    } catch (DataCorruptionException e) {
+      return Optional.empty(); // Nobody can read the commands that only this snapshot has.
+    }
   }
 }

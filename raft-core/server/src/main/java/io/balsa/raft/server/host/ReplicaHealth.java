@@ -46,7 +46,7 @@ final class ReplicaHealth {
     this.server = server;
     this.replicas = replicas;
     startedAt = server.runtime().nanoTime();
-    restarted = new ConcurrentSkipListSet<>(replicas.files.running.keySet());
+    restarted = new ConcurrentSkipListSet<>(replicas.records.running().keySet());
   }
 
   /** Returns why this host isn't ready, or empty if it is. {@code RaftServer.whyNotReady} documents the rules. */
@@ -57,7 +57,7 @@ final class ReplicaHealth {
   private Optional<Problem> firstProblem() {
     Metadata metadata = server.metadata().state();
     HostRecord own = metadata.host(server.name());
-    if (replicas.failures.contains(Metadata.GROUP)) {
+    if (replicas.stateOf(Metadata.GROUP).whyClosed().isPresent()) {
       return Optional.of(
           Problem.of(Cause.REPLICA_DAMAGED).withGroup(Metadata.NAME).withDetail("it is damaged"));
     } else if (server.transport().abstentions().isSplitOff()) {
@@ -146,7 +146,8 @@ final class ReplicaHealth {
   private Problem describe(GroupRecord group) {
     return replicas
         .failureOf(group.getId())
-        .map(failure -> Problem.of(replicas.failures.causeOf(group.getId())).withDetail(failure))
+        .map(failure ->
+            Problem.of(replicas.stateOf(group.getId()).causeOfFailure()).withDetail(failure))
         .or(() -> disagreement(group))
         .orElse(Problem.of(Cause.REPLICA_NOT_SERVING))
         .withGroup(group.getName())
@@ -181,7 +182,7 @@ final class ReplicaHealth {
    */
   GroupRecord report(GroupRecord recorded) {
     if (!recorded.getHoldersList().contains(server.name())
-        && !replicas.files.isStored(recorded.getId())) {
+        && !replicas.records.isStored(recorded.getId())) {
       restarted.remove(recorded.getId());
     }
     GroupRecord group = withOwnStop(recorded);

@@ -1,22 +1,25 @@
 package io.balsa.raft.server.host;
 
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.host.ReplicaEvent.Aborted;
+import io.balsa.raft.server.host.ReplicaEvent.Result;
 import io.balsa.raft.spi.RaftRuntime;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * Runs the slow work on replicas in the background, so that one group doesn't delay the others. A group has at most one task, which
- * owns its files and its part of the stores. Used on the lane of the {@link HostAgent}.
+ * Runs the slow work on replicas in the background, so that one group doesn't delay the others. A group has at most one task.
+ * Used on the lane of the {@link HostAgent}.
  */
 final class ReplicaTasks {
   /** The kind of a background task. Each kind has its own threads, so that long tasks don't hold up short ones. */
@@ -45,7 +48,7 @@ final class ReplicaTasks {
     }
   }
 
-  private record Task(CompletableFuture<Optional<Runnable>> next, List<Runnable> waiting) {}
+  private record Task(CompletableFuture<Result> result, List<Runnable> waiting) {}
 
   private final Map<Kind, RaftRuntime.Pool> pools = new EnumMap<>(Kind.class);
   private final Map<Long, Task> tasks = new TreeMap<>();
@@ -59,29 +62,19 @@ final class ReplicaTasks {
     }
   }
 
-  /**
-   * Starts a task for a group that has none.
-   *
-   * @param work returns the step that follows on the lane. Only such a step wakes the agent, which would otherwise repeat a failing
-   *     task without a pause
-   */
-  void start(long group, Kind kind, Supplier<Optional<Runnable>> work) {
-    if (isBusy(group)) {
+  /** Starts a task for a group that has none. An aborted one doesn't wake the agent, which would repeat it without a pause. */
+  void start(long group, Kind kind, Supplier<Result> work) {
+    CompletableFuture<Result> result =
+        CompletableFuture.supplyAsync(() -> isClosed ? new Aborted() : work.get(), pools.get(kind));
+    if (tasks.put(group, new Task(result, new ArrayList<>())) != null) {
       throw new IllegalStateException("g" + group + " already has a task");
     }
-    CompletableFuture<Optional<Runnable>> next =
-        CompletableFuture.supplyAsync(
-            () -> isClosed ? Optional.empty() : work.get(), pools.get(kind));
-    tasks.put(group, new Task(next, new ArrayList<>()));
-    var _ = next.thenAccept(step -> step.ifPresent(any -> wakeAgent.accept(group)));
-  }
-
-  boolean isBusy(long group) {
-    return tasks.containsKey(group);
-  }
-
-  Set<Long> busyGroups() {
-    return tasks.keySet();
+    var _ =
+        result.thenAccept(done -> {
+          if (!(done instanceof Aborted)) {
+            wakeAgent.accept(group);
+          }
+        });
   }
 
   /** Returns an executor that runs a step on the lane as soon as the group has no task. */
@@ -96,30 +89,44 @@ final class ReplicaTasks {
     };
   }
 
-  /** Takes the next step of each task that has ended. Then throws the exception of a task, if one has failed. */
-  void finish() {
+  /** Passes on the result of each task that has ended. Then throws the first exception of a task or of the receiver, if any. */
+  void finish(BiConsumer<Long, Result> receiver) {
     List<RuntimeException> failures = new ArrayList<>();
     new TreeMap<>(tasks)
         .forEach((group, task) -> {
-          if (task.next().isDone()) {
+          if (task.result().isDone()) {
             tasks.remove(group);
             try {
-              task.next().join().ifPresent(Runnable::run);
-            } catch (CompletionException e) {
-              failures.add(e.getCause() instanceof RuntimeException cause ? cause : e);
+              receiver.accept(group, resultOf(task, failures));
+            } catch (StorageException e) {
+              failures.add(e);
             } finally {
               task.waiting().forEach(whenIdle(group)::execute);
             }
           }
         });
     if (!failures.isEmpty()) {
-      throw failures.get(0);
+      throw failures.getFirst();
     }
   }
 
-  /** Waits for the running tasks, and drops the others. Called after the lane has ended. */
-  void close() {
+  private static Result resultOf(Task task, List<RuntimeException> failures) {
+    try {
+      return task.result().join();
+    } catch (CompletionException e) {
+      failures.add(e.getCause() instanceof RuntimeException cause ? cause : e);
+      return new Aborted();
+    }
+  }
+
+  /** Waits for the running tasks, and drops the others. Returns the results that the lane hasn't taken. Called after it has ended. */
+  List<Result> close() {
     isClosed = true;
     pools.values().forEach(RaftRuntime.Pool::close);
+    return tasks.values().stream()
+        .map(Task::result)
+        .filter(result -> result.state() == Future.State.SUCCESS)
+        .map(CompletableFuture::join)
+        .toList();
   }
 }

@@ -1,13 +1,12 @@
 package io.balsa.raft.testkit.fleet;
 
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.ClusterStatus;
+import io.balsa.raft.server.stored.ReplicaRecords;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /** Checks that each host of a ready cluster stores only the replicas that are assigned to it, and those of recently deleted groups. */
 final class Leftovers {
@@ -31,8 +30,9 @@ final class Leftovers {
   }
 
   private static String problem(Host host, ClusterStatus status) {
-    Map<String, String> running = marks(host, "groups");
-    Map<String, String> kept = marks(host, "deleted");
+    ReplicaRecords records = records(host.directory);
+    Map<Long, String> running = records.running();
+    Map<Long, String> kept = records.deleted();
     List<String> placed =
         status.groups().stream()
             .filter(group ->
@@ -52,27 +52,18 @@ final class Leftovers {
       return "keeps " + kept + ", but only " + deleted + " are deleted";
     }
     return list(host, "state").stream()
-        .filter(id -> !running.containsKey(id) && !kept.containsKey(id))
+        .filter(id -> records.stored().keySet().stream().map(String::valueOf).noneMatch(id::equals))
         .findAny()
         .map(id -> "keeps the state of g" + id)
         .orElse("");
   }
 
-  /** Reads the host's marker files in this directory, one for each group. Returns the groups' names by their ids. */
-  private static Map<String, String> marks(Host host, String directory) {
-    Map<String, String> names = new TreeMap<>();
+  static ReplicaRecords records(Directory directory) {
     try {
-      for (String id : list(host, directory)) {
-        names.put(
-            id.replaceFirst("\\..*", ""), // without flags such as ".diverged"
-            Bytes.wrap(
-                    host.directory.disk.files().read(Directory.ROOT.resolve(directory).resolve(id)))
-                .toUtf8());
-      }
+      return ReplicaRecords.read(directory.disk.files(), Directory.ROOT);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return names;
   }
 
   private static List<String> list(Host host, String directory) {

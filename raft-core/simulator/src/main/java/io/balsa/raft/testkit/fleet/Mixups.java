@@ -143,11 +143,7 @@ final class Mixups {
 
   private static boolean isMarkedAsDeleted(ChainMachine replica) {
     return replica.host.site.groups.deletions(replica.name) > 0
-        && replica
-            .directory
-            .disk
-            .files()
-            .exists(Directory.ROOT.resolve("deleted/" + replica.group));
+        && Leftovers.records(replica.directory).deleted().containsKey(replica.group);
   }
 
   /** Destroys all data of a host, which may stay down. */

@@ -4,13 +4,10 @@ import static java.util.function.Predicate.not;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.World;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -189,21 +186,6 @@ final class DeletedGroupsTest {
 
     assertThatThrownBy(servers::awaitReady)
         .hasMessageContaining("a still has places on the removed hosts [n3]");
-  }
-
-  @Test
-  void startRemovesTheMarkOfAnInterruptedDeletion() throws IOException {
-    servers.install();
-    servers.crash("n1");
-    Disk files = servers.disk("n1").files();
-    Path running = Servers.DATA.resolve("groups");
-    Path deleted = Servers.DATA.resolve("deleted");
-    String id = files.list(running).get(0);
-    files.replace(deleted, id, files.read(running.resolve(id)));
-
-    servers.start("n1");
-
-    assertThat(files.list(deleted)).isEmpty();
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.balsa.raft.testkit.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.objects.ReplicatedObject;
 import io.balsa.raft.objects.Savable;
@@ -99,7 +100,7 @@ final class DivergenceTest extends DivergingAccounts {
   }
 
   /** Returns a switch that leaves no room for new files, except in the log and the snapshots. */
-  private AtomicBoolean mountFillableDisks() {
+  private AtomicBoolean mountFillableDisks(Disk.Access... needNoRoom) {
     AtomicBoolean isFull = new AtomicBoolean();
     servers.mounts =
         disk ->
@@ -112,7 +113,7 @@ final class DivergenceTest extends DivergingAccounts {
               @Override
               public File open(Path file, Access access) throws IOException {
                 if (isFull.get()
-                    && access != Access.READ
+                    && !List.of(needNoRoom).contains(access)
                     && !file.startsWith(Servers.DATA.resolve("log"))
                     && !file.startsWith(Servers.DATA.resolve("snapshots"))) {
                   throw new IOException("No space left on device");
@@ -126,19 +127,18 @@ final class DivergenceTest extends DivergingAccounts {
   /** The file keeps the replica in quarantine after a restart. */
   @Test
   void divergenceIsRecordedOnceAFullDiskHasRoomAgain() throws IOException {
-    Path records = Servers.DATA.resolve("diverged");
-    AtomicBoolean isFull = mountFillableDisks();
+    AtomicBoolean isFull = mountFillableDisks(Disk.Access.READ); // as with copy on write
     release = Code.RANDOM;
     install();
     isFull.set(true);
     withdraw();
     String host = diverged().get(0);
-    assertThat(servers.disk(host).files().list(records)).isEmpty();
+    assertThat(servers.records(host).diverged()).isEmpty();
 
     isFull.set(false);
     idle();
 
-    assertThat(servers.disk(host).files().list(records)).hasSize(1);
+    assertThat(servers.records(host).diverged()).hasSize(1);
   }
 
   @ParameterizedTest
@@ -277,7 +277,7 @@ final class DivergenceTest extends DivergingAccounts {
   /** After the restart, n1 leads. It can't commit the verdict again before n3 has caught up, which needs a snapshot. */
   @Test
   void quarantineSurvivesACrashWithAFullDisk() throws IOException {
-    AtomicBoolean isFull = mountFillableDisks();
+    AtomicBoolean isFull = mountFillableDisks(Disk.Access.READ, Disk.Access.WRITE);
     effect = Effect.STATE;
     install();
     restart(Code.CHANGED, "n1");
@@ -298,7 +298,7 @@ final class DivergenceTest extends DivergingAccounts {
     assertThat(alarms).singleElement().asString().contains("another state");
     world.sleep(100 * World.MILLI);
     servers.crash("n1", "n2");
-    assertThat(servers.disk("n1").files().list(Servers.DATA.resolve("diverged"))).isEmpty();
+    assertThat(servers.records("n1").diverged()).containsValue(GROUP);
 
     isFull.set(false);
     servers.start("n1");
@@ -313,8 +313,7 @@ final class DivergenceTest extends DivergingAccounts {
     servers.start("n2");
     idle();
     assertRepairLeaves(76);
-    assertThat(servers.disk("n1").files().list(Servers.DATA.resolve("groups")))
-        .noneMatch(name -> name.contains("diverged"));
+    assertThat(servers.records("n1").diverged()).isEmpty();
   }
 
   @Test

@@ -1,17 +1,15 @@
 package io.balsa.raft.testkit.server;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +20,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica has commands that a rolled-back majority has lost. Its host must keep a copy, whatever happens to the group. */
 @Tag("slow")
@@ -68,8 +68,8 @@ final class OutvotedReplicaTest extends RepairFixture {
   }
 
   @Test
-  void moveWaitsUntilAnOutvotedReplicaIsMarked() throws IOException {
-    assertMoveKeepsOutvotedReplica(refuseNewNames("/damaged/"));
+  void outvotedReplicaThatCouldNotBeRecordedIsCopiedAfterAMove() throws IOException {
+    assertMoveKeepsOutvotedReplica(refuseRecords());
   }
 
   @Test
@@ -98,62 +98,94 @@ final class OutvotedReplicaTest extends RepairFixture {
   }
 
   @Test
-  void outvotedReplicasThatCouldNotBeMarkedAreCopiedAfterAMoveAndARestart() throws IOException {
-    AtomicBoolean hasRoom = refuseNewNames("/damaged/");
-    outvoteN3(Servers.GROUPS);
-    world.sleep(10 * World.SECOND);
-    servers.crash("n3");
-    for (String group : Servers.GROUPS) {
-      servers.admin().transferLeadership(group, "n1");
-      servers.admin().setReplicas(group, 1);
-    }
-    world.sleep(30 * World.SECOND);
+  void replicaThatMovesAwayBeforeItHearsOfTheRollbackIsKept() throws IOException {
+    rollBackWhileN3IsDown();
+    moveFromN3("a");
 
-    hasRoom.set(true);
     servers.start("n3");
 
-    assertKeepsOutvotedReplicas(Servers.GROUPS.size());
+    assertKeepsForGood(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {5, 60})
+  void replicaWhoseGroupIsDeletedBeforeItHearsOfTheRollbackIsKept(int secondsDown)
+      throws IOException {
+    rollBackWhileN3IsDown();
+    servers.admin().deleteGroup("a");
+    world.sleep(secondsDown * World.SECOND);
+
+    servers.start("n3");
+
+    assertKeepsForGood(1);
+  }
+
+  private void rollBackWhileN3IsDown() {
+    shortenRetention();
+    Runnable rollBack = prepareRollback(List.of("a"));
+    servers.crash("n1", "n2", "n3");
+    rollBack.run();
+  }
+
+  private void shortenRetention() {
+    servers.settings =
+        servers.settings.andThen((host, builder) -> builder.retention(Duration.ofSeconds(20)));
+  }
+
+  private void moveFromN3(String group) {
+    servers.admin().transferLeadership(group, "n1");
+    servers.admin().setReplicas(group, 1);
+    world.sleep(30 * World.SECOND);
   }
 
   @Test
-  void cleanStopMarksAnOutvotedReplicaThatIsAlreadyClosed() throws IOException {
-    AtomicBoolean hasRoom = refuseNewNames(".outvoted", "/damaged/");
-    outvoteN3();
+  void replicasOfAHostThatWasDownAreFreedAfterAnOrdinaryMoveAndPurge() throws IOException {
+    shortenRetention();
+    int stored = servers.stored("n3");
+    servers.crash("n3");
+    servers.restart("n1");
+    servers.restart("n2");
+    List.of("a", "b").forEach(group -> servers.add(group, 7));
+    moveFromN3("a");
+    servers.admin().deleteGroup("b");
+    world.sleep(60 * World.SECOND);
+
+    servers.start("n3");
     world.sleep(10 * World.SECOND);
-    servers.admin().transferLeadership("a", "n1");
-    servers.admin().setReplicas("a", 1);
+
+    assertThat(servers.stored("n3")).isEqualTo(stored - 2);
+    assertThat(files("superseded")).isEmpty();
+  }
+
+  @Test
+  void entriesThatACrashedLeaderNeverCommittedAreKeptOnlyForTheRetention() throws IOException {
+    shortenRetention();
+    servers.admin().transferLeadership("a", "n3");
+    servers.network.cut(
+        LinkSets.between(List.of("n3"), List.of("n1", "n2", "client")), World.FOREVER);
+    RaftNode<?> leader = Objects.requireNonNull(replicasOfN3.get("a"));
+    var _ = leader.propose(Bytes.ofLong(7));
+    world.sleep(100 * World.MILLI);
+    servers.crash("n3");
+    servers.network.healAll();
+    moveFromN3("a");
+
+    servers.start("n3");
+    world.sleep(10 * World.SECOND);
+    assertThat(files("superseded")).singleElement().asString().contains("uncommitted");
+
     world.sleep(30 * World.SECOND);
-
-    hasRoom.set(true);
-    servers.server("n3").close();
-    servers.restart("n3");
-
-    assertKeepsOutvotedReplicas(1);
+    assertThat(files("superseded")).isEmpty();
   }
 
   @Test
   void outvotedReplicaIsCopiedBeforeItsDeletedGroupIsPurged() throws IOException {
-    AtomicBoolean hasRoom = refuseNewNames(".outvoted", "/damaged/");
+    AtomicBoolean hasRoom = refuseRecords();
     outvoteN3AndDeleteItsGroup();
 
     hasRoom.set(true);
 
-    assertKeepsOutvotedReplicas(1);
-  }
-
-  @Test
-  void replicaOfADeletedGroupIsFlaggedAsOutvotedToo() throws IOException {
-    AtomicBoolean canFlag = refuseNewNames(".outvoted");
-    AtomicBoolean hasRoom = refuseNewNames("/damaged/");
-    outvoteN3AndDeleteItsGroup();
-    canFlag.set(true);
-    world.sleep(2 * World.SECOND);
-    servers.crash("n3");
-
-    hasRoom.set(true);
-    servers.start("n3");
-
-    assertKeepsOutvotedReplicas(1);
+    assertKeepsForGood(1);
   }
 
   @Test
@@ -167,7 +199,7 @@ final class OutvotedReplicaTest extends RepairFixture {
 
     hasRoom.set(true);
 
-    assertKeepsOutvotedReplicas(1);
+    assertKeepsForGood(1);
   }
 
   @Test
@@ -191,21 +223,8 @@ final class OutvotedReplicaTest extends RepairFixture {
   }
 
   @Test
-  void replicaThatIsOutvotedWhileItsCloseHangsIsMarked() throws IOException {
-    assertMarkedIfOutvotedAfter(node -> {
-      node.beforeClose(this::hang);
-      servers.admin().deleteGroup("a");
-    });
-  }
-
-  @Test
   void replicaThatIsOutvotedWhileTheServersStopHangsIsCopiedBeforeAPurge() throws IOException {
     assertPurgeAfterHangingStopKeepsCopy(node -> new CompletableFuture<Void>());
-  }
-
-  @Test
-  void stopMarksAnOutvotedReplicaBeforeItClosesTheStateMachines() throws IOException {
-    assertPurgeAfterHangingStopKeepsCopy(node -> node.stopped().exceptionally(outvoted -> null));
   }
 
   /**
@@ -231,83 +250,37 @@ final class OutvotedReplicaTest extends RepairFixture {
     world.sleep(60 * World.SECOND);
     servers.start("n3");
 
-    assertKeepsOutvotedReplicas(Servers.GROUPS.size());
+    assertKeepsForGood(Servers.GROUPS.size());
   }
 
   @Test
-  void replicaThatIsOutvotedWhileACallbackBlocksTheAgentIsMarked() throws IOException {
-    assertMarkedIfOutvotedAfter(node -> servers.server("n3").onOpen("a", replica -> hang()));
-  }
+  void replicaThatIsOutvotedWhileACallbackBlocksTheAgentIsKeptAfterAMove() throws IOException {
+    shortenRetention();
+    outvoteN3After(node -> servers.server("n3").onOpen("a", replica -> hang()));
+    servers.crash("n3");
+    assertThat(servers.records("n3").damaged()).isEmpty();
+    moveFromN3("a");
 
-  @Test
-  void replicaIsMarkedAlthoughAContinuationOfItsFailureBlocks() throws IOException {
-    assertMarkedIfOutvotedAfter(node -> {
-      var _ = node.stopped().whenComplete((done, failure) -> hang());
-    });
-  }
-
-  @Test
-  void flagIsReplacedByAMarkAfterARestart() throws IOException {
-    AtomicBoolean hasRoom = refuseNewNames("/damaged/");
-    RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get("a"));
-    outvoteN3();
-    world.sleep(10 * World.SECOND);
-    servers.crash("n1", "n2", "n3");
-
-    hasRoom.set(true);
     servers.start("n3");
-    world.sleep(World.SECOND);
 
-    assertMarkedAfterCrash(node);
+    assertKeepsForGood(1);
   }
 
   @Test
-  void markIsRetriedWhileACallbackBlocksTheAgent() throws IOException {
-    AtomicBoolean hasRoom = refuseNewNames(".outvoted", "/damaged/");
-    servers.restart("n3");
-    servers.awaitReady();
-    RaftNode<?> node = outvoteN3After(any -> servers.server("n3").onOpen("a", replica -> hang()));
-
-    hasRoom.set(true);
-    world.sleep(World.SECOND);
-
-    assertMarkedAfterCrash(node);
-  }
-
-  @Test
-  void stopFromACallbackOfTheAgentMarksOutvotedReplicas() throws IOException {
-    RaftServer server = servers.server("n3");
-
-    assertMarkedIfOutvotedAfter(node -> {
-      node.beforeClose(this::hang);
-      server.onOpen("a", replica -> server.close());
-    });
-  }
-
-  @Test
-  void interruptedStopMarksAnOutvotedReplica() throws IOException {
-    refuseInterruptedThreads();
-    servers.restart("n3");
-    servers.awaitReady();
-
-    assertMarkedIfOutvotedAfter(node -> {
-      node.beforeClose(() -> {
-        world.join(node.stopped().exceptionally(outvoted -> null));
-        Thread.currentThread().interrupt();
-      });
-      world.newProcess("operator").spawn(servers.server("n3")::close);
-    });
+  void replicaThatIsOutvotedWhileItsCloseHangsIsRecorded() throws IOException {
+    assertMarkedAfterCrash(
+        outvoteN3After(node -> {
+          node.beforeClose(this::hang);
+          servers.admin().deleteGroup("a");
+        }));
   }
 
   private void hang() {
     world.join(new CompletableFuture<Void>());
   }
 
-  private void assertMarkedIfOutvotedAfter(Consumer<RaftNode<?>> trouble) throws IOException {
-    assertMarkedAfterCrash(outvoteN3After(trouble));
-  }
-
   /** Causes trouble for the running replica of the group "a" on n3, and then outvotes it. Returns the replica. */
+  @CanIgnoreReturnValue
   private RaftNode<?> outvoteN3After(Consumer<RaftNode<?>> trouble) {
     RaftNode<?> node = Objects.requireNonNull(replicasOfN3.get("a"));
     Runnable rollBack = prepareRollback(List.of("a"));
@@ -340,7 +313,7 @@ final class OutvotedReplicaTest extends RepairFixture {
 
   private void assertMarkedAfterCrash(RaftNode<?> node) throws IOException {
     servers.crash("n3");
-    assertThat(files("damaged")).contains(Long.toString(node.status().group().value()));
+    assertThat(servers.records("n3").damaged()).containsKey(node.status().group().value());
   }
 
   @Test
@@ -385,17 +358,20 @@ final class OutvotedReplicaTest extends RepairFixture {
     world.sleep(10 * World.SECOND);
   }
 
-  private void assertKeepsOutvotedReplicas(int count) throws IOException {
+  /** Waits for longer than the retention, and checks that n3 still has the lost commands. */
+  private void assertKeepsForGood(int count) throws IOException {
     world.sleep(120 * World.SECOND);
     servers.crash("n3");
-    assertThat(files("superseded")).filteredOn(name -> name.contains("-outvoted-")).hasSize(count);
+    assertThat(files("superseded"))
+        .filteredOn(name -> name.matches(".*(outvoted|unproven).*"))
+        .hasSize(count);
     assertThat(servers.supersededSums("n3")).containsOnly(1007L);
-    assertThat(files("damaged")).isEmpty();
+    assertThat(servers.records("n3").damaged()).isEmpty();
   }
 
   @Test
-  void repairOfTheLogKeepsAnOutvotedReplicaThatCouldNotBeMarked() throws IOException {
-    refuseNewNames("/damaged/");
+  void repairOfTheLogKeepsAnOutvotedReplicaThatCouldNotBeCopied() throws IOException {
+    refuseCopiesOf("a");
     outvoteN3();
     world.sleep(10 * World.SECOND);
     damage("log/identity");
@@ -450,23 +426,5 @@ final class OutvotedReplicaTest extends RepairFixture {
     servers.awaitReady();
 
     assertThat(files("superseded")).containsAll(outvoted).hasSize(outvoted.size() + 2);
-  }
-
-  @Test
-  void repairOfTheLogKeepsTheFilesOfAnOutvotedReplica() throws IOException {
-    Path snapshot = Path.of(takeSnapshot("a"));
-    long group = Objects.requireNonNull(replicasOfN3.get("a")).status().group().value();
-    damage("log/identity");
-    servers
-        .disk("n3")
-        .files()
-        .replace(
-            Servers.DATA.resolve("damaged"),
-            Long.toString(group),
-            "outvoted: by n1".getBytes(UTF_8));
-
-    servers.start("n3");
-
-    assertThat(files("snapshots.kept-1")).contains(String.valueOf(snapshot.getFileName()));
   }
 }

@@ -7,8 +7,6 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.testkit.disk.InterceptedDisk;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
-import java.nio.channels.ClosedByInterruptException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -77,20 +75,6 @@ abstract class RepairFixture {
     return hasRoom;
   }
 
-  /** Makes disks fail on an interrupted thread, as a {@link FileChannel} does. */
-  void refuseInterruptedThreads() {
-    wrapMounts(disk ->
-        new InterceptedDisk(disk) {
-          @Override
-          protected boolean intercept(Call call) throws IOException {
-            if (Thread.currentThread().isInterrupted()) {
-              throw new ClosedByInterruptException();
-            }
-            return false;
-          }
-        });
-  }
-
   /** Makes disks too full for a rename to a path with this part, until the returned flag is set. */
   AtomicBoolean refuseNewNames(String... parts) {
     AtomicBoolean hasRoom = new AtomicBoolean();
@@ -107,6 +91,29 @@ abstract class RepairFixture {
               throw new IOException("No space left on device");
             }
             super.rename(from, to);
+          }
+        });
+    return hasRoom;
+  }
+
+  /** Makes disks refuse changes to the records of replicas, as a full one with copy on write does, until the returned flag is set. */
+  AtomicBoolean refuseRecords() {
+    AtomicBoolean hasRoom = new AtomicBoolean();
+    wrapMounts(disk ->
+        new InterceptedDisk(disk) {
+          @Override
+          protected boolean intercept(Call call) {
+            return false;
+          }
+
+          @Override
+          public File open(Path file, Access access) throws IOException {
+            if (access == Access.WRITE
+                && file.startsWith(Servers.DATA.resolve("replicas"))
+                && !hasRoom.get()) {
+              throw new IOException("No space left on device");
+            }
+            return super.open(file, access);
           }
         });
     return hasRoom;

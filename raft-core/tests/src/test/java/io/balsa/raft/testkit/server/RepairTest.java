@@ -105,7 +105,7 @@ final class RepairTest extends RepairFixture {
     assertThat(world.await(() -> servers.disk("n3").files().exists(snapshot), 60 * World.SECOND))
         .isTrue();
     servers.crash("n3");
-    servers.disk("n3").files().deleteAll(Servers.DATA.resolve("groups"));
+    servers.disk("n3").files().deleteAll(Servers.DATA.resolve("replicas"));
     servers.disk("n3").files().deleteAll(Servers.DATA.resolve("log"));
 
     assertThatThrownBy(() -> servers.start("n3")).hasMessageContaining("Mount its volume");
@@ -155,7 +155,7 @@ final class RepairTest extends RepairFixture {
   void groupWhoseMarkHasVanishedKeepsItsFiles() throws IOException {
     Path snapshot = Path.of(takeSnapshot("a"));
     damage("log/identity");
-    servers.disk("n3").files().deleteAll(Servers.DATA.resolve("groups"));
+    servers.disk("n3").files().deleteAll(Servers.DATA.resolve("replicas"));
 
     servers.start("n3");
 

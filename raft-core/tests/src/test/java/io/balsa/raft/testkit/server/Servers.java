@@ -18,6 +18,7 @@ import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.server.stored.ReplicaRecords;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import io.balsa.raft.spi.CommandContext;
@@ -362,6 +363,10 @@ final class Servers {
               group, SessionStateMachine.of(counter, ResultCodec.BYTES), Membership.NONE);
       return world.join(node.query(ReadMode.LOCAL, () -> counter.value));
     }
+  }
+
+  ReplicaRecords records(String host) throws IOException {
+    return ReplicaRecords.read(disk(host).files(), DATA);
   }
 
   /** Returns the number of data groups of which a host has files. */
