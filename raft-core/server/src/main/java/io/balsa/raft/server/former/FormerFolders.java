@@ -234,6 +234,14 @@ public record FormerFolders(Disk disk, Path directory) {
     disk.replace(draft, ABOUT, copy.encode());
   }
 
+  /** Stores another reason for a finished copy, which keeps its name. Returns its new record. */
+  public FormerFolder changeReason(FormerFolder copy, Reason reason) throws IOException {
+    FormerFolder changed =
+        new FormerFolder(copy.name(), reason, copy.millis(), copy.groups(), copy.origins());
+    disk.replace(root().resolve(copy.name()), ABOUT, changed.encode());
+    return changed;
+  }
+
   /** Gives a prepared folder its final name. */
   public void publish(Path draft, FormerFolder copy) throws IOException {
     disk.rename(draft, root().resolve(copy.name()));

@@ -2,11 +2,13 @@ package io.balsa.raft.server.host;
 
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.server.host.History.Match;
 import io.balsa.raft.server.metadata.GroupTags;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The histories that the metadata records of a group, and what they prove about a replica that is to be deleted (decision 85). A
@@ -89,6 +91,21 @@ final class Proofs {
       return Proof.WHOLE_LOG;
     }
     return agrees(last, log.committed()) ? Proof.COMMITTED_ENTRIES : Proof.NONE;
+  }
+
+  /** Returns whether a group has the committed entries of a replica that is gone; empty until it has left this host, or is purged. */
+  static Optional<Boolean> ofFormerReplica(GroupRecord group, History committed, NodeId self) {
+    if (group.getState() == GroupRecord.State.PURGED) {
+      StoredLog log = new StoredLog(committed, committed, SnapshotMeta.NONE.membership());
+      return Optional.of(ofPurgedGroup(group, log, self) == Proof.WHOLE_LOG);
+    }
+    boolean hasLeft =
+        group.getState() == GroupRecord.State.LIVE
+            && !group.getHoldersList().contains(self.value())
+            && isRecorded(group);
+    return hasLeft
+        ? Optional.of(History.of(group.getHistory()).contains(committed))
+        : Optional.empty();
   }
 
   /** A replica that has been down for too many elections can't prove its own history, but casts no doubt on the others. */

@@ -4,7 +4,6 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.former.FormerData.Reason;
 import io.balsa.raft.server.host.Proofs.Proof;
@@ -16,7 +15,6 @@ import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.stored.Damage;
 import io.balsa.raft.server.stored.ReplicaRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
-import io.balsa.raft.spi.SnapshotStore;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
@@ -47,7 +45,15 @@ record ReplicaDeletions(ServerContext server, ReplicaFiles files) {
       return wasOpen ? new ReplicaEvent.StillNeeded() : new ReplicaEvent.Aborted();
     }
     try {
-      reasonToKeep(id, disposal, stored).ifPresent(reason -> copy(id, reason));
+      Optional<Reason> reason = reasonToKeep(id, disposal, stored);
+      reason.ifPresent(present -> copy(id, present));
+      // A quorum without the replica doesn't prove that the group has its commands.
+      if (reason.equals(Optional.of(Reason.DAMAGED)) && !server.settings().isWitness()) {
+        stored
+            .map(StoredLog::committed)
+            .filter(committed -> committed.index() > 0)
+            .ifPresent(committed -> files.superseded.requireProof(id, committed));
+      }
     } catch (StorageException e) {
       String failure =
           "it must be replaced, but the host "
@@ -126,20 +132,10 @@ record ReplicaDeletions(ServerContext server, ReplicaFiles files) {
     try {
       server
           .host()
-          .useStores(
-              id,
-              (store, snapshots) -> stored.set(StoredLog.read(id, store, latest(id, snapshots))));
+          .useStores(id, (store, snapshots) -> stored.set(StoredLog.read(id, store, snapshots)));
     } catch (DataCorruptionException e) {
       log.warn("{}: can't read the log of {}", server.name(), files.records.nameOf(id.value()), e);
     }
     return Optional.ofNullable(stored.get());
-  }
-
-  private static Optional<SnapshotMeta> latest(GroupId id, SnapshotStore snapshots) {
-    try {
-      return snapshots.latest(id);
-    } catch (DataCorruptionException e) {
-      return Optional.empty(); // Nobody can read the commands that only this snapshot has.
-    }
   }
 }

@@ -7,7 +7,6 @@ import io.balsa.raft.server.divergence.Finding;
 import io.balsa.raft.server.former.FormerFolders;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.stored.ReplicaRecords;
-import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,7 +17,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /**
  * A server's files outside of its log and snapshot stores: the records of the replicas, and the directories of the state machines.
@@ -49,12 +47,12 @@ final class ReplicaFiles {
     T run() throws IOException;
   }
 
-  ReplicaFiles(ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) {
+  ReplicaFiles(ServerContext server, RaftRuntime.Lane lane, SupersededReplicas.Groups groups) {
     this.lane = lane;
     this.disk = server.settings().disk();
     this.root = server.settings().directory();
     this.records = onDisk(() -> ReplicaRecords.open(disk, root));
-    this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, isHealthy));
+    this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, groups));
   }
 
   /**

@@ -100,13 +100,23 @@ record ReplicaRecoveries(ServerContext server, Replicas replicas) {
         || !replica.isRunning()
         || replica.isBlank()
         || replica.epoch() != epoch) {
-      throw notYet(server.name() + " has no running replica of " + server.labels().of(group) + " in epoch " + epoch);
+      throw notYet(
+          server.name()
+              + " has no running replica of "
+              + server.labels().of(group)
+              + " in epoch "
+              + epoch);
     }
     requireNoRecentLeader(replica);
     Optional<Stall> stall = replica.status().stall();
     if (stall.isPresent()) { // It might never stop.
       throw notYet(
-          "the replica of " + server.labels().of(group) + " on " + server.name() + " is stalled: " + stall.get());
+          "the replica of "
+              + server.labels().of(group)
+              + " on "
+              + server.name()
+              + " is stalled: "
+              + stall.get());
     }
     return replica;
   }
@@ -119,7 +129,10 @@ record ReplicaRecoveries(ServerContext server, Replicas replicas) {
     long silence = server.runtime().nanoTime() - replica.leaderSeenAt().get();
     if (replica.status().leader().isPresent()
         || silence < server.electionTimeouts(LEADERLESS_ELECTIONS).toNanos()) {
-      throw notYet(server.name() + " has recently started, or heard a leader of " + server.labels().of(replica.id()));
+      throw notYet(
+          server.name()
+              + " has recently started, or heard a leader of "
+              + server.labels().of(replica.id()));
     }
   }
 }

@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * Owns the {@link ReplicaLife} of each replica of a host: feeds it the events, and runs its effects. Used on the lane of the {@link
  * HostAgent}; any thread may read the states.
  */
-final class Replicas {
+final class Replicas implements SupersededReplicas.Groups {
   private static final Logger log = LoggerFactory.getLogger(Replicas.class);
 
   final ReplicaFiles files;
@@ -100,7 +100,7 @@ final class Replicas {
     this.machines = new Machines(server, lane, () -> listener.onStatusChange(Metadata.GROUP));
     this.rehearsals = new Rehearsals(server.name(), this::get, timers);
     this.tasks = new ReplicaTasks(server.runtime(), listener::onStatusChange);
-    this.files = new ReplicaFiles(server, lane, this::isHealthy);
+    this.files = new ReplicaFiles(server, lane, this);
     this.records = files.records;
     this.loader = new ReplicaLoader(server, files, machines, rehearsals, archives, listener);
     this.deletions = new ReplicaDeletions(server, files);
@@ -195,11 +195,30 @@ final class Replicas {
   }
 
   /** Returns whether a group is purged, or has finished moving to its assigned hosts, as far as this host can see. */
-  private boolean isHealthy(GroupRecord group) {
+  @Override
+  public boolean isHealthy(GroupRecord group) {
     return group.getState() == GroupRecord.State.PURGED
         || (group.getState() == GroupRecord.State.LIVE
             && Metadata.isSettled(group)
             && (isReady(group) || !group.getPlacesList().contains(server.name())));
+  }
+
+  @Override
+  public Optional<Boolean> has(GroupRecord group, History committed) {
+    Optional<RaftNode<?>> own = currentNode(group.getId());
+    if (own.isPresent()) {
+      return Optional.of(History.of(own.get().logEnd()).contains(committed));
+    }
+    return currentNode(Metadata.GROUP)
+        .flatMap(_ -> Proofs.ofFormerReplica(group, committed, server.settings().self()));
+  }
+
+  /** Returns the group's replica if it runs, and has caught up. */
+  private Optional<RaftNode<?>> currentNode(long group) {
+    return stateOf(group)
+        .opened()
+        .filter(replica -> replica.isRunning() && replica.hasCaughtUp() && !replica.isBlank())
+        .flatMap(Replica::node);
   }
 
   /** Opens the metadata group. Its first voters are the founders of the cluster. */

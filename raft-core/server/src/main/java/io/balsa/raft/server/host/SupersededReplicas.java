@@ -18,6 +18,7 @@ import io.balsa.raft.server.former.FormerFolder;
 import io.balsa.raft.server.former.FormerFolder.Part;
 import io.balsa.raft.server.former.FormerFolders;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.HistoryRecord;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Snapshot;
@@ -35,7 +36,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,23 +59,35 @@ final class SupersededReplicas {
   /** How often the host looks for copies that an operator has deleted by hand. */
   private static final Duration RECHECK_PAUSE = Duration.ofMinutes(1);
 
+  /** A file in the copy of a damaged replica, with its committed entries. The copy stays until its group is seen to have them. */
+  private static final String UNPROVEN_HISTORY = "history";
+
+  private static final Duration PROOF_PAUSE = Duration.ofSeconds(1);
+
+  /** What the host knows about the groups. Called on the lane. */
+  interface Groups {
+    boolean isHealthy(GroupRecord group);
+
+    /** Returns whether the group has these committed entries; empty while the host can't tell. */
+    Optional<Boolean> has(GroupRecord group, History committed);
+  }
+
   private record Copy(FormerFolder folder, FormerData data) {}
 
   private final ServerContext server;
   private final RaftRuntime.Lane lane;
   private final Disk disk;
   private final FormerFolders folders;
-  private final Predicate<GroupRecord> isHealthy;
+  private final Groups groups;
   private final AtomicLong uncomparedBytes = new AtomicLong();
 
   /** The finished copies, by name. */
   private final Map<String, Copy> copies = new ConcurrentSkipListMap<>();
 
-  private SupersededReplicas(
-      ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) {
+  private SupersededReplicas(ServerContext server, RaftRuntime.Lane lane, Groups groups) {
     this.server = server;
     this.lane = lane;
-    this.isHealthy = isHealthy;
+    this.groups = groups;
     this.disk = server.settings().disk();
     this.folders = new FormerFolders(disk, server.settings().directory());
   }
@@ -84,10 +96,9 @@ final class SupersededReplicas {
    * Starts the retention of the existing copies again, so that a wrong wall clock can't shorten it. Warns of the copies that await
    * the operator.
    */
-  static SupersededReplicas open(
-      ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy)
+  static SupersededReplicas open(ServerContext server, RaftRuntime.Lane lane, Groups groups)
       throws IOException {
-    SupersededReplicas opened = new SupersededReplicas(server, lane, isHealthy);
+    SupersededReplicas opened = new SupersededReplicas(server, lane, groups);
     Path root = opened.folders.root();
     opened.disk.createDirectories(root);
     opened.disk.createDirectories(root.resolveSibling(Part.STATE.directory()));
@@ -136,6 +147,41 @@ final class SupersededReplicas {
       abandon(group);
       throw new StorageException("can't write " + copy + ": " + e, e);
     }
+  }
+
+  /** Keeps the copy that {@link #begin} has started from expiring, until its group is seen to have these entries. */
+  void requireProof(GroupId group, History committed) {
+    try {
+      disk.replace(
+          folders.unfinished(group), UNPROVEN_HISTORY, committed.toRecord().build().toByteArray());
+    } catch (IOException e) {
+      abandon(group);
+      throw new StorageException("can't write " + folders.unfinished(group) + ": " + e, e);
+    }
+  }
+
+  /** Lets a copy expire if its group has its history. Otherwise, the file stays, and the copy is left to the operator. */
+  private void awaitProof(FormerFolder copy, GroupId group) {
+    Path file = pathOf(copy).resolve(UNPROVEN_HISTORY);
+    GroupRecord record = server.metadata().state().groups().get(group.value());
+    try {
+      if (!disk.exists(file)) {
+        return;
+      }
+      History committed = History.of(HistoryRecord.parseFrom(disk.read(file)));
+      Optional<Boolean> isProved =
+          Optional.ofNullable(record).flatMap(it -> groups.has(it, committed));
+      if (isProved.equals(Optional.of(false))) {
+        retain(List.of(folders.changeReason(copy, Reason.UNPROVEN)));
+        return;
+      } else if (isProved.isPresent()) {
+        disk.delete(file);
+        return;
+      }
+    } catch (IOException e) {
+      log.debug("{}: can't use {}; retrying", server.name(), file, e);
+    }
+    lane.schedule(PROOF_PAUSE, () -> awaitProof(copy, group));
   }
 
   /**
@@ -241,7 +287,11 @@ final class SupersededReplicas {
       if (copy.reason().awaitsOperator()) {
         kept.add(pathOf(copy));
       } else {
-        copy.group().ifPresent(group -> deleteLater(copy, group));
+        copy.group()
+            .ifPresent(group -> {
+              deleteLater(copy, group);
+              lane.execute(() -> awaitProof(copy, group));
+            });
       }
     }
     if (!kept.isEmpty()) {
@@ -289,7 +339,16 @@ final class SupersededReplicas {
   void keepOnlyLatest(GroupId group) {
     copiesOf(group, Set.of(Reason.DAMAGED)).reversed().stream()
         .skip(1)
+        .filter(this::isProved)
         .forEach(copy -> delete(copy.name()));
+  }
+
+  private boolean isProved(FormerFolder copy) {
+    try {
+      return !disk.exists(pathOf(copy).resolve(UNPROVEN_HISTORY));
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   /** Returns when a group was repaired, in milliseconds since 1970 and in rising order. Doesn't block. */
@@ -356,7 +415,7 @@ final class SupersededReplicas {
         () -> {
           GroupRecord record = server.metadata().state().groups().get(group.value());
           try {
-            if (record != null && isHealthy.test(record)) {
+            if (record != null && groups.isHealthy(record) && isProved(copy)) {
               delete(copy.name());
             } else if (copies.containsKey(copy.name())) {
               deleteLater(copy, group);

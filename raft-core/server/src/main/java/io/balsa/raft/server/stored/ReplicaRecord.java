@@ -9,6 +9,7 @@ import java.nio.CharBuffer;
 import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Optional;
 
 /**
@@ -92,6 +93,17 @@ public record ReplicaRecord(
       long[] numbers = encode(file.read()[0] + 1);
       for (int slot = 0; slot < 2; slot++) {
         file.write(numbers);
+        file.force();
+      }
+    }
+  }
+
+  /** Makes the record durable if an {@link #overwrite} has written only one slot. */
+  static void flushIfInterrupted(Disk disk, Path path) throws IOException {
+    byte[] content = disk.read(path);
+    int middle = content.length / 2;
+    if (!Arrays.equals(content, 0, middle, content, middle, content.length)) {
+      try (Disk.File file = disk.open(path, Disk.Access.WRITE)) {
         file.force();
       }
     }

@@ -68,6 +68,11 @@ public final class ReplicaRecords {
   public static ReplicaRecords open(Disk disk, Path root) throws IOException {
     ReplicaRecords opened = read(disk, root);
     disk.createDirectory(root, DIRECTORY);
+    // A killed process may have left changes unflushed, on which this one is about to rely.
+    disk.force(opened.directory);
+    for (long group : opened.records.keySet()) {
+      ReplicaRecord.flushIfInterrupted(disk, opened.path(group));
+    }
     for (String file : disk.list(opened.directory)) {
       if (file.matches(ID + "\\" + ACCEPT)) {
         long group = Long.parseLong(file.replace(ACCEPT, ""));

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.server.former.FormerData.Reason;
+import io.balsa.raft.server.former.FormerFolder;
+import io.balsa.raft.server.former.FormerFolders;
 import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.World;
@@ -118,6 +121,20 @@ final class OutvotedReplicaTest extends RepairFixture {
     servers.start("n3");
 
     assertKeepsForGood(1);
+  }
+
+  @Test
+  void replicaThatIsDamagedBeforeItHearsOfTheRollbackIsKept() throws IOException {
+    String snapshot = takeSnapshot("a");
+    rollBackWhileN3IsDown();
+    damage(snapshot);
+
+    servers.start("n3");
+    world.sleep(120 * World.SECOND);
+
+    assertThat(new FormerFolders(servers.disk("n3").files(), Servers.DATA).list())
+        .extracting(FormerFolder::reason)
+        .containsExactly(Reason.UNPROVEN);
   }
 
   private void rollBackWhileN3IsDown() {

@@ -251,7 +251,7 @@ final class RepairTest extends RepairFixture {
 
   @Test
   void deletionThatCannotBeRecordedBlocksOnlyTheNameOfItsGroup() {
-    refuseNewNames("/deleted/");
+    refuseRecords();
     servers.restart("n3");
     servers.awaitReady();
     Servers.GROUPS.forEach(servers.admin()::deleteGroup);
@@ -269,7 +269,7 @@ final class RepairTest extends RepairFixture {
 
   @Test
   void recoveryWaitsUntilAFormerHostOfADeletedGroupHasRecordedTheDeletion() {
-    AtomicBoolean hasRoom = refuseNewNames("/deleted/");
+    AtomicBoolean hasRoom = refuseRecords();
     servers.admin().transferLeadership("a", "n1");
     servers.crash("n3");
     servers.admin().setReplicas("a", 1);
@@ -329,6 +329,7 @@ final class RepairTest extends RepairFixture {
         .createDirectories(Servers.DATA.resolve("superseded").resolve(ofRecovery));
     for (int round = 1; round <= 3; round++) {
       servers.awaitReady();
+      world.sleep(2 * World.SECOND); // The host sees that the group has the last copy's commands.
       damage(takeSnapshot("a"));
       servers.start("n3");
     }
@@ -404,7 +405,7 @@ final class RepairTest extends RepairFixture {
     servers.awaitReady();
 
     assertThat(servers.add(group, 0)).isEqualTo(1001);
-    assertThat(pending).anyMatch(line -> line.contains("delete /data/damaged/"));
+    assertThat(pending).anyMatch(line -> line.contains("create the empty file /data/replicas/"));
   }
 
   private String groupLedBy(String host) {

@@ -81,6 +81,24 @@ final class ReplicaRecordsTest {
   }
 
   @Test
+  void recordsThatAStartFindsAfterAKillSurviveAPowerFailure() throws IOException {
+    ReplicaRecords records = open(disk);
+    List<MemoryDisk> kills = new ArrayList<>();
+    disk.beforeEachChange(() -> kills.add(disk.killProcess()));
+    records.markDeleted(7, "a");
+    records.markRunning(8, "b");
+
+    SplittableRandom random = new SplittableRandom(1);
+    for (MemoryDisk killed : kills) {
+      ReplicaRecords found = open(killed);
+      for (int i = 0; i < 10; i++) {
+        assertThat(ReplicaRecords.read(killed.losePower(random), Servers.DATA).running())
+            .isEqualTo(found.running());
+      }
+    }
+  }
+
+  @Test
   void flippedBitDoesNotBringBackAnEarlierRecord() throws IOException {
     open(disk).markDamaged(7, OUTVOTED);
     byte[] intact = disk.content(FILE);
