@@ -386,7 +386,7 @@ final class RaftServerTest {
   }
 
   @Test
-  void replicaThatARecoveryReplacesIsKeptForAWhileWithTheLostCommands() throws IOException {
+  void replicaThatARecoveryReplacesIsKeptWithTheLostCommands() throws IOException {
     servers.settings = (host, builder) -> builder.retention(Duration.ofMinutes(1));
     servers.install();
     world.sleep(World.SECOND);
@@ -407,7 +407,9 @@ final class RaftServerTest {
 
     servers.start("n2");
     world.sleep(61 * World.SECOND);
-    assertThat(servers.disk("n2").files().list(Servers.DATA.resolve("superseded"))).isEmpty();
+    assertThat(servers.disk("n2").files().list(Servers.DATA.resolve("superseded")))
+        .isNotEmpty()
+        .allMatch(name -> name.contains("unproven"));
   }
 
   @Test

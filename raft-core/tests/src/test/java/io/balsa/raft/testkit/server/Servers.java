@@ -331,6 +331,7 @@ final class Servers {
     Path root = DATA.resolve("superseded");
     List<Long> sums =
         files.list(root).stream()
+            .filter(name -> !name.startsWith("g0-")) // The metadata group has no counter.
             .map(name ->
                 world.join(
                     CompletableFuture.supplyAsync(
