@@ -208,6 +208,9 @@ public interface Transport extends AutoCloseable {
 
   /** Receives messages and events on the transport's threads. The methods never block. */
   interface Inbound {
+    /** The maximum size of {@link #laterClusterSecrets}. */
+    int LATER_SECRETS_MAX = 48;
+
     void onMessages(NodeId from, List<GroupMessage> messages);
 
     /**
@@ -224,6 +227,14 @@ public interface Transport extends AutoCloseable {
      */
     default Bytes clusterSecret() {
       return Bytes.EMPTY;
+    }
+
+    /**
+     * Returns up to {@link #LATER_SECRETS_MAX} secrets that have replaced {@link #clusterSecret} after removals of hosts, oldest first.
+     * A stranger must know the last one. This host must show that it knows each, because the other side may have missed changes.
+     */
+    default List<Bytes> laterClusterSecrets() {
+      return List.of();
     }
 
     /**

@@ -124,7 +124,7 @@ final class Acceptor {
     return hello.getCluster() != NO_CLUSTER
         && hello.getCluster() == settings.deliveries().cluster()
         && (settings.security().identity().isEmpty()
-            || HostProof.isValid(hello, settings.deliveries().clusterSecret()));
+            || HostProof.isValid(hello, settings.deliveries()));
   }
 
   /**

@@ -63,6 +63,11 @@ final class InboundDelivery {
     return host == null ? Bytes.EMPTY : host.clusterSecret();
   }
 
+  List<Bytes> laterClusterSecrets() {
+    Inbound host = inbound;
+    return host == null ? List.of() : host.laterClusterSecrets();
+  }
+
   void peerUnreachable(NodeId peer) {
     deliver(host -> host.onPeerUnreachable(peer), "the failure of", peer);
   }

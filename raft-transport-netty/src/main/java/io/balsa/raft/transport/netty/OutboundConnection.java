@@ -53,7 +53,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter {
         settings.handshake().hello(owner.peer(), owner.purpose(), endpoint).toBuilder()
             .setLivenessTimeoutMillis((int) settings.config().livenessTimeout().toMillis());
     if (settings.security().tls().isPresent()) {
-      hello.setHostProof(HostProof.of(settings.deliveries().clusterSecret(), hello.getSender()));
+      HostProof.addTo(hello, settings.deliveries());
     }
     context
         .writeAndFlush(FrameLayout.frame(context.alloc(), FrameType.HELLO, hello.build()))

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -211,7 +212,13 @@ final class ClientConnectionTest {
     "secret, '', host-b, host-b, false",
     "'', '', host-b, host-b, false",
     "secret, secret, host-b, app, false",
-    "secret, secret, app, app, false"
+    "secret, secret, app, app, false",
+    "secret second, secret, host-b, host-b, false",
+    "secret second third, secret second, host-b, host-b, false",
+    "secret second, secret other, host-b, host-b, false",
+    "secret second, secret second, host-b, host-b, true",
+    "secret second, secret second third, host-b, host-b, true",
+    "secret, secret second, host-b, host-b, true"
   })
   void withPeerIdentityStrangerNeedsTheSecretAndItsOwnCertificate(
       String secret,
@@ -227,7 +234,7 @@ final class ClientConnectionTest {
         .peerIdentity((presented, node) ->
             node.value().startsWith("host-") && PeerIdentity.commonName().matches(presented, node));
     host = builder.build();
-    host.start(new HostWithSecret(Bytes.utf8(secret)));
+    host.start(new HostWithSecrets(secret));
     NodeId name = NodeId.of(claimedName);
     try (NettyTransport stranger =
         NettyTransport.builder(name)
@@ -236,14 +243,25 @@ final class ClientConnectionTest {
             .build()) {
       stranger.setEndpoint(name, "127.0.0.1:9");
       stranger.setPeer(A, host.localAddress().orElseThrow());
-      stranger.start(new HostWithSecret(Bytes.utf8(strangersSecret)));
+      stranger.start(new HostWithSecrets(strangersSecret));
       assertThatThrownBy(stranger.request(A, HI, Duration.ofSeconds(30))::join)
           .hasMessageContaining(isAdmitted ? "handler" : "isn't a member");
       assertThat(host.stats().peers()).hasSize(isAdmitted ? 1 : 0);
     }
   }
 
-  private record HostWithSecret(Bytes clusterSecret) implements Transport.Inbound {
+  /** @param secrets oldest first, separated by spaces */
+  private record HostWithSecrets(String secrets) implements Transport.Inbound {
+    @Override
+    public Bytes clusterSecret() {
+      return Bytes.utf8(secrets.split(" ", -1)[0]);
+    }
+
+    @Override
+    public List<Bytes> laterClusterSecrets() {
+      return Stream.of(secrets.split(" ", -1)).skip(1).map(Bytes::utf8).toList();
+    }
+
     @Override
     public HostIdentity identity() {
       return new HostIdentity(7, 7);

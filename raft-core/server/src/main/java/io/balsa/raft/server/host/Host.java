@@ -118,7 +118,8 @@ public final class Host implements AutoCloseable {
             new ConcurrentHashMap<>(),
             new Abstentions(settings.self()),
             startup.add(new DivergenceChecks(settings, runtime)),
-            new GroupLabels());
+            new GroupLabels(),
+            new ClusterSecrets(settings));
     RaftHost.Builder host =
         RaftHost.builder(settings.self())
             .runtime(runtime)
@@ -147,6 +148,9 @@ public final class Host implements AutoCloseable {
     // incomplete list of replicas.
     context.transport().serveClients(service);
     timers.repeat(context.electionTimeouts(1).dividedBy(2), agent::tick);
+    SecretRotation rotation = new SecretRotation(context, lane);
+    lane.repeat(
+        context.electionTimeouts(1), () -> replicas.metadataNode().ifPresent(rotation::advance));
   }
 
   private void onJoined(Membership founders) {

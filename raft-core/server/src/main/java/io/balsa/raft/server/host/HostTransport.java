@@ -23,7 +23,8 @@ record HostTransport(
     Map<Long, QuorumProbe> probes,
     Abstentions abstentions,
     DivergenceChecks checks,
-    GroupLabels names)
+    GroupLabels names,
+    ClusterSecrets secrets)
     implements Transport {
   @Override
   public void setEndpoint(NodeId peer, String endpoint) {
@@ -32,7 +33,7 @@ record HostTransport(
 
   @Override
   public void start(Inbound inbound) {
-    transport.start(new ProbedInbound(inbound, probes, abstentions));
+    transport.start(new ProbedInbound(inbound, probes, abstentions, secrets));
   }
 
   @Override

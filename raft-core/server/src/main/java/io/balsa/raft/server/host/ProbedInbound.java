@@ -14,7 +14,11 @@ import java.util.Map;
  * Routes incoming messages: those for a damaged replica go to its quorum probe, and the rest to the host. Drops the messages that
  * the {@link Abstentions} block. Thread-safe.
  */
-record ProbedInbound(Transport.Inbound host, Map<Long, QuorumProbe> probes, Abstentions abstentions)
+record ProbedInbound(
+    Transport.Inbound host,
+    Map<Long, QuorumProbe> probes,
+    Abstentions abstentions,
+    ClusterSecrets secrets)
     implements Transport.Inbound {
   @Override
   public void onMessages(NodeId from, List<GroupMessage> messages) {
@@ -43,6 +47,11 @@ record ProbedInbound(Transport.Inbound host, Map<Long, QuorumProbe> probes, Abst
   @Override
   public Bytes clusterSecret() {
     return host.clusterSecret();
+  }
+
+  @Override
+  public List<Bytes> laterClusterSecrets() {
+    return secrets.after(host.clusterSecret());
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.server.rpc.Protobuf;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import io.balsa.raft.server.wire.ClusterWire.SecretChanges;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
@@ -15,12 +16,24 @@ import java.io.IOException;
  * different versions compute the same state. The result tells whether the change took effect.
  */
 public final class MetadataMachine implements StateMachine<Boolean> {
+  /** Version 1 builds a restored group beside the former one. */
+  public static final int VERSION = 1;
+
   private volatile Metadata state = Metadata.EMPTY;
+
+  /** Kept apart from the {@link Metadata}, which clients can read. */
+  private volatile SecretChanges secrets = SecretChanges.getDefaultInstance();
+
   private volatile Runnable listener = () -> {};
 
   /** Returns this host's copy, which may be stale. Thread-safe. */
   public Metadata state() {
     return state;
+  }
+
+  /** Returns this host's copy of the changes of the cluster secret, which may be stale. Thread-safe. */
+  public SecretChanges secrets() {
+    return secrets;
   }
 
   /** Sets a task that runs on the apply thread after each change. */
@@ -31,6 +44,12 @@ public final class MetadataMachine implements StateMachine<Boolean> {
   /** Empties the state before a node applies its log again. No node may be using this state machine. */
   public void reset() {
     state = Metadata.EMPTY;
+    secrets = SecretChanges.getDefaultInstance();
+  }
+
+  @Override
+  public int version() {
+    return VERSION;
   }
 
   @Override
@@ -38,6 +57,11 @@ public final class MetadataMachine implements StateMachine<Boolean> {
     MetadataChange change = Protobuf.decode(MetadataChange.parser(), command);
     if (change.getVersion() != state.version()) {
       return false;
+    }
+    if (change.hasSecrets()) {
+      secrets = change.getSecrets();
+    } else if (change.getRemovedHostsCount() > 0) {
+      secrets = secrets.toBuilder().setIsExposed(true).build();
     }
     state = state.with(change, state.version() + 1);
     listener.run();
@@ -47,12 +71,20 @@ public final class MetadataMachine implements StateMachine<Boolean> {
   @Override
   public Snapshot capture() {
     Metadata captured = state;
-    return sink -> captured.toSnapshot().writeDelimitedTo(sink);
+    SecretChanges hidden = secrets;
+    return sink ->
+        captured.toSnapshot().toBuilder().setSecrets(hidden).build().writeDelimitedTo(sink);
   }
 
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
-    state = Metadata.of(MetadataChange.parseDelimitedFrom(snapshot));
+    MetadataChange stored = MetadataChange.parseDelimitedFrom(snapshot);
+    // An older release doesn't record whether it has removed hosts.
+    secrets =
+        stored.hasSecrets()
+            ? stored.getSecrets()
+            : SecretChanges.newBuilder().setIsExposed(true).build();
+    state = Metadata.of(stored);
     listener.run();
   }
 }
