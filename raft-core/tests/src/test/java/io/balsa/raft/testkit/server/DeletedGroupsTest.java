@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.server.ClusterStatus;
+import io.balsa.raft.server.problem.OutcomeUnknownException;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.World;
 import java.time.Instant;
@@ -228,7 +229,14 @@ final class DeletedGroupsTest {
     servers.stallAgent("n3", 60 * World.SECOND);
     servers.network.cut(
         LinkSets.between(List.of("client"), List.of("n1", "n2")), 50 * World.SECOND);
-    assertThatThrownBy(() -> servers.admin().deleteGroup("a")).hasMessageContaining("not finished");
+    // By then, n3 has the request. It would pass a repetition on to the others.
+    world.after(
+        3 * World.SECOND,
+        () ->
+            servers.network.cut(
+                LinkSets.between(List.of("client"), List.of("n3")), 47 * World.SECOND));
+    assertThatThrownBy(() -> servers.admin().deleteGroup("a"))
+        .isInstanceOf(OutcomeUnknownException.class);
 
     servers.server("n1").admin().undeleteGroup("a");
     world.sleep(60 * World.SECOND);
