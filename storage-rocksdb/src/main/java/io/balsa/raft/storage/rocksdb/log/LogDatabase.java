@@ -71,6 +71,15 @@ final class LogDatabase implements AutoCloseable {
     return reading;
   }
 
+  /** Returns the number of the oldest write-ahead log file that a start would replay. */
+  long oldestNeededWal() {
+    try {
+      return db.getLongProperty("rocksdb.min-log-number-to-keep");
+    } catch (RocksDBException e) {
+      throw RocksFailures.of("can't inspect the log in " + db.getName(), e);
+    }
+  }
+
   /** Moves all rows from the write-ahead log into table files. */
   void flush() {
     try (FlushOptions waiting = new FlushOptions().setWaitForFlush(true)) {

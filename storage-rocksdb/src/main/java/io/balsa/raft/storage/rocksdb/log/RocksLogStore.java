@@ -73,7 +73,7 @@ public final class RocksLogStore implements LogStore {
     this.path = Path.of(db.getName());
     this.identityFile = new IdentityFile(Disk.ofSystem(), path);
     this.liveFiles = new LiveFiles(db);
-    this.wal = new WalGuard(path);
+    this.wal = new WalGuard(path, database::oldestNeededWal);
   }
 
   /**
@@ -95,6 +95,7 @@ public final class RocksLogStore implements LogStore {
       throw new StorageException("can't open the log: " + e.getMessage(), e);
     }
     boolean create = directory.isNew();
+    new WalLinks(disk, path).restore();
     LogDatabase database = LogDatabase.open(path, memtableBytes, create);
     try {
       WriteMark mark = WriteMark.in(disk, path);
@@ -275,8 +276,7 @@ public final class RocksLogStore implements LogStore {
     wal.followNewest();
     LoggerFactory.getLogger(RocksLogStore.class)
         .warn(
-            "another program has deleted or changed RocksDB's *.log file in {}. Its data was saved again from memory."
-                + " Exclude the directory from cleanup jobs: after a crash, the data would have been lost",
+            "another program has deleted or changed RocksDB's *.log file in {}. Its data was saved again from memory",
             path);
   }
 
@@ -301,9 +301,10 @@ public final class RocksLogStore implements LogStore {
    * Flushes the memtables, so that no data is left in a {@code *.log} file, which a cleanup job could delete while the node is
    * stopped.
    */
-  private void emptyWal() {
+  private synchronized void emptyWal() {
     liveFiles.check();
     database.flush();
+    wal.followNewest();
   }
 
   /** Returns the number of synced writes since the store was opened, for benchmarks. */

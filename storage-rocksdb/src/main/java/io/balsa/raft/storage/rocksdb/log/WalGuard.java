@@ -5,10 +5,11 @@ import io.balsa.raft.file.format.FileCalls;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 
 /**
  * Follows RocksDB's current write-ahead log file. Its name always ends in {@code .log}, so jobs that clean up text logs delete it.
- * Not thread-safe.
+ * Each new file therefore gets one of the {@link WalLinks}. Not thread-safe.
  */
 final class WalGuard {
   /** The size of a deleted file. It is less than that of any file that exists. */
@@ -20,11 +21,14 @@ final class WalGuard {
 
   private final Disk disk = Disk.ofSystem();
   private final Path directory;
+  private final LongSupplier oldestNeeded;
   private Path file;
   private long sizeBytes;
 
-  WalGuard(Path directory) {
+  /** @param oldestNeeded returns the number of the oldest file with rows that are in no table */
+  WalGuard(Path directory, LongSupplier oldestNeeded) {
     this.directory = directory;
+    this.oldestNeeded = oldestNeeded;
     this.file = directory.resolve("0.log"); // precedes all of RocksDB's files
     followNewest();
   }
@@ -48,8 +52,9 @@ final class WalGuard {
             .filter(path -> BY_NUMBER.compare(path, file) > 0)
             .max(BY_NUMBER);
     file = newer.orElse(file);
+    newer.ifPresent(log -> new WalLinks(disk, directory).add(log, oldestNeeded.getAsLong()));
     sizeBytes = currentSize();
-    return newer.isPresent();
+    return newer.isPresent() && sizeBytes != MISSING;
   }
 
   private long currentSize() {

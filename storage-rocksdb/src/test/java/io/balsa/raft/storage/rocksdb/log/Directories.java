@@ -14,7 +14,13 @@ final class Directories {
   static Path image(Path source, Path target) throws IOException {
     Files.createDirectories(target);
     for (Path file : files(source)) {
-      Files.write(target.resolve(file.getFileName()), Files.readAllBytes(file));
+      Path copy = target.resolve(file.getFileName());
+      Path linked = copy.resolveSibling(copy.getFileName().toString().replace(".wal", ".log"));
+      if (!linked.equals(copy) && Files.exists(linked) && Files.notExists(copy)) {
+        Files.createLink(copy, linked);
+      } else {
+        Files.write(copy, Files.readAllBytes(file));
+      }
     }
     return target;
   }

@@ -71,6 +71,30 @@ final class RocksLogStoreTest extends LogStoreContract {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void entriesSurviveAJobThatDeletesOrRotatesLogFilesAfterACrash(boolean leavesEmptyFiles)
+      throws IOException {
+    GroupId group = GroupId.of(77);
+    store.open(group);
+    store.persist(
+        List.of(
+            new PersistBatch(
+                group, 1, Optional.empty(), Optional.empty(), List.of(command(1, 1)))));
+    Path crashed = Directories.image(directory(), temporary.resolve("crash"));
+    for (Path file : Directories.files(crashed, ".log")) {
+      Files.delete(file);
+      if (leavesEmptyFiles) {
+        Files.createFile(file);
+      }
+    }
+
+    try (LogStore after = RocksLogStore.at(crashed)) {
+      assertThat(after.open(group).lastIndex()).isEqualTo(1);
+      assertThat(Directories.files(crashed, ".wal")).as("no obsolete link").hasSize(1);
+    }
+  }
+
   @Test
   void writeFailsAfterTheDirectoryWasReplaced() throws IOException {
     Directories.image(Files.move(directory(), temporary.resolve("moved")), directory());
