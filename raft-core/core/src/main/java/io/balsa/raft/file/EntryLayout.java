@@ -33,16 +33,18 @@ final class EntryLayout {
   }
 
   static void write(ByteBuffer out, GroupId group, Entry entry) {
+    writeHeader(out, group, entry);
+    entry.payload().writeTo(out);
+  }
+
+  static void writeHeader(ByteBuffer out, GroupId group, Entry entry) {
+    CRC32C crc = begin(group, entry.index(), entry.term(), entry.kind().code(), entry.timeMillis());
+    entry.payload().update(crc);
     out.putLong(entry.term());
-    int checksumAt = out.position();
-    out.putInt(0);
+    out.putInt((int) crc.getValue());
     out.putInt(entry.payload().size());
     out.put((byte) entry.kind().code());
     out.putLong(entry.timeMillis());
-    entry.payload().writeTo(out);
-    CRC32C crc = begin(group, entry.index(), entry.term(), entry.kind().code(), entry.timeMillis());
-    entry.payload().update(crc);
-    out.putInt(checksumAt, (int) crc.getValue());
   }
 
   static int payloadBytes(ByteBuffer header, int at) {

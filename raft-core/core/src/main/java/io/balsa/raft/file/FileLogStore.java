@@ -184,7 +184,7 @@ public final class FileLogStore implements LogStore {
       long incarnation = index.incarnation() + 1;
       appender.append(
           RecordBody.GROUP_BYTES + Long.BYTES,
-          (out, shift) -> {
+          out -> {
             RecordBody.begin(out, RecordBody.Type.OPENED, group);
             out.putLong(incarnation);
           });
@@ -249,7 +249,7 @@ public final class FileLogStore implements LogStore {
       if (base.index() > index.base().index()) {
         appender.append(
             RecordBody.GROUP_BYTES + RecordBody.sizeOf(base),
-            (out, shift) -> {
+            out -> {
               RecordBody.begin(out, RecordBody.Type.COMPACTED, group);
               RecordBody.write(out, base);
             });

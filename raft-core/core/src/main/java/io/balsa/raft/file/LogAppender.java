@@ -2,23 +2,25 @@ package io.balsa.raft.file;
 
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.library.RaftFailpoint;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.StorageException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.function.Consumer;
-import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 
 /** Appends records to the last segment, and starts a new segment when the last one is full. Not thread-safe. */
 final class LogAppender {
-  private static final int BUFFER_BYTES = 64 << 10;
-  private static final int BUFFER_BYTES_KEPT = 8 << 20;
+  private static final int BUFFER_BYTES_MIN = 64 << 10;
+  private static final int BUFFER_BYTES_MAX = 512 << 10;
   private static final byte[] ZEROS = new byte[Segment.PAGE_BYTES];
   private static final long SEALED_BYTES = RecordFrame.sizeOf(RecordBody.GROUP_BYTES);
 
@@ -32,10 +34,18 @@ final class LogAppender {
   private long segmentBytes;
   private SegmentSummary summary;
 
-  /** The frames that aren't written to the file yet. They start at offset {@code bufferAt} of the segment. */
-  private ByteBuffer buffer = ByteBuffer.allocate(0);
+  /**
+   * The first frames that aren't written to the file yet. They start at offset {@code bufferAt} of the segment. The buffer never grows,
+   * because a JVM may have little direct memory. Its last page is for padding.
+   */
+  private final ByteBuffer buffer;
 
   private long bufferAt;
+
+  /** What follows the buffer's content. It shares the payloads of commands with their entries. */
+  private final Deque<Bytes> overflow = new ArrayDeque<>();
+
+  private long overflowBytes;
 
   /** The checksum of the last frame. */
   private int chain;
@@ -56,6 +66,10 @@ final class LogAppender {
     this.groups = groups;
     this.tailMark = tailMark;
     this.spare = spare;
+    this.buffer =
+        ByteBuffer.allocateDirect(
+            Math.clamp(spare.segmentBytes() / 16, BUFFER_BYTES_MIN, BUFFER_BYTES_MAX)
+                + Segment.PAGE_BYTES);
     this.segment = directory.isNew() ? makeSegment(1, 0) : segments.lastEntry().getValue();
     this.summary = new SegmentSummary(segment);
   }
@@ -77,16 +91,65 @@ final class LogAppender {
     return segment.number();
   }
 
-  /** Buffers a record. {@code body} receives the buffer to write to, and the file offset at which the buffer starts. */
-  void append(long bodyBytesMax, ObjLongConsumer<ByteBuffer> body) {
-    if (!fits(bodyBytesMax)) {
+  /** Buffers a record without entries. {@code body} receives the buffer to write to. */
+  void append(long bodyBytesMax, Consumer<ByteBuffer> body) {
+    if (fitsBuffer(bodyBytesMax)) {
+      int frameAt = beginFrame();
+      body.accept(buffer);
+      endFrame(frameAt);
+    } else {
+      overflow(bodyBytesMax, body, GroupId.DEFAULT, List.of(), new long[0]);
+    }
+  }
+
+  /** Buffers a record that ends with consecutive entries, and returns their locations. */
+  long[] append(long bodyBytesMax, Consumer<ByteBuffer> head, GroupId group, List<Entry> entries) {
+    long[] locations = new long[entries.size()];
+    if (fitsBuffer(bodyBytesMax)) {
+      int frameAt = beginFrame();
+      writeHead(buffer, head, entries);
+      for (int i = 0; i < locations.length; i++) {
+        locations[i] = EntryLocation.of(currentSegment(), bufferAt + buffer.position());
+        EntryLayout.write(buffer, group, entries.get(i));
+      }
+      endFrame(frameAt);
+    } else {
+      overflow(bodyBytesMax, out -> writeHead(out, head, entries), group, entries, locations);
+    }
+    return locations;
+  }
+
+  private static void writeHead(ByteBuffer out, Consumer<ByteBuffer> head, List<Entry> entries) {
+    head.accept(out);
+    out.putInt(entries.size()).putLong(entries.isEmpty() ? 0 : entries.get(0).index());
+  }
+
+  /** Starts a new segment if the record needs one, and then returns whether the buffer can take it. */
+  private boolean fitsBuffer(long bodyBytesMax) {
+    long frameBytes = RecordFrame.sizeOf(bodyBytesMax);
+    if (end() + frameBytes + SEALED_BYTES > segmentBytes) {
       roll(bodyBytesMax);
     }
-    ensureBuffer(RecordFrame.sizeOf(bodyBytesMax));
+    return overflow.isEmpty() && frameBytes <= room();
+  }
+
+  /** Returns the offset of the next frame. */
+  private long end() {
+    return bufferAt + buffer.position() + overflowBytes;
+  }
+
+  private int room() {
+    return buffer.remaining() - Segment.PAGE_BYTES;
+  }
+
+  private int beginFrame() {
     int frameAt = buffer.position();
+    buffer.position(frameAt + RecordFrame.HEADER_BYTES);
+    return frameAt;
+  }
+
+  private void endFrame(int frameAt) {
     int bodyAt = frameAt + RecordFrame.HEADER_BYTES;
-    buffer.position(bodyAt);
-    body.accept(buffer, bufferAt);
     summary.add(
         new SegmentScan.Body(
             buffer.slice(bodyAt, buffer.position() - bodyAt), bufferAt + bodyAt, false));
@@ -95,24 +158,56 @@ final class LogAppender {
             buffer, frameAt, segment.positionOf(bufferAt + frameAt), chain, durableThrough);
   }
 
-  /** Buffers a record that ends with consecutive entries, and returns their locations. */
-  long[] append(long bodyBytesMax, Consumer<ByteBuffer> head, GroupId group, List<Entry> entries) {
-    long[] locations = new long[entries.size()];
-    append(
-        bodyBytesMax,
-        (out, shift) -> {
-          head.accept(out);
-          out.putInt(entries.size()).putLong(entries.isEmpty() ? 0 : entries.get(0).index());
-          for (int i = 0; i < locations.length; i++) {
-            locations[i] = EntryLocation.of(currentSegment(), shift + out.position());
-            EntryLayout.write(out, group, entries.get(i));
-          }
-        });
-    return locations;
+  /** Adds a record to the overflow. Encodes only its outline, which lacks the payloads of commands, as a summary does. */
+  private void overflow(
+      long bodyBytesMax,
+      Consumer<ByteBuffer> head,
+      GroupId group,
+      List<Entry> entries,
+      long[] locations) {
+    long bodyAt = end() + RecordFrame.HEADER_BYTES;
+    long sharedBytes =
+        entries.stream()
+            .filter(LogAppender::isShared)
+            .mapToLong(entry -> entry.payload().size())
+            .sum();
+    byte[] outline = new byte[Math.toIntExact(bodyBytesMax - sharedBytes)];
+    ByteBuffer out = ByteBuffer.wrap(outline);
+    head.accept(out);
+    List<Bytes> body = new ArrayList<>();
+    int pieceAt = 0;
+    long omitted = 0;
+    for (int i = 0; i < locations.length; i++) {
+      Entry entry = entries.get(i);
+      locations[i] = EntryLocation.of(currentSegment(), bodyAt + out.position() + omitted);
+      if (isShared(entry)) {
+        EntryLayout.writeHeader(out, group, entry);
+        body.add(Bytes.wrap(outline, pieceAt, out.position() - pieceAt));
+        body.add(entry.payload());
+        pieceAt = out.position();
+        omitted += entry.payload().size();
+      } else {
+        EntryLayout.write(out, group, entry);
+      }
+    }
+    body.add(Bytes.wrap(outline, pieceAt, out.position() - pieceAt));
+    summary.add(new SegmentScan.Body(out.flip(), bodyAt, true));
+
+    byte[] header = new byte[RecordFrame.HEADER_BYTES];
+    chain =
+        RecordFrame.sealPieces(
+            ByteBuffer.wrap(header), body, segment.positionOf(end()), chain, durableThrough);
+    overflow.add(Bytes.wrap(header));
+    overflow.addAll(body);
+    overflowBytes += header.length + body.stream().mapToLong(Bytes::size).sum();
+  }
+
+  private static boolean isShared(Entry entry) {
+    return entry.kind() != Entry.Kind.MEMBERSHIP;
   }
 
   void flushIfPending() {
-    if (buffer.position() > 0) {
+    if (end() > bufferAt) {
       flush();
     }
   }
@@ -147,12 +242,28 @@ final class LogAppender {
     whenDurable.clear();
   }
 
-  /** Writes the buffer, padded with zeros to the end of the page, so that the kernel never has to read that page. */
+  /** Writes all buffered frames. After a failure, another call continues. */
   private void writeOut() {
+    while (!overflow.isEmpty()) {
+      if (room() == 0) {
+        writeBuffer();
+      }
+      Bytes piece = overflow.remove();
+      int bytes = Math.min(piece.size(), room());
+      piece.slice(0, bytes).writeTo(buffer);
+      overflowBytes -= bytes;
+      if (bytes < piece.size()) {
+        overflow.addFirst(piece.slice(bytes));
+      }
+    }
+    writeBuffer();
+  }
+
+  /** Writes the buffer, padded with zeros to the end of the page, so that the kernel never has to read that page. */
+  private void writeBuffer() {
     int bytes = buffer.position();
     long pageEnd = Math.min(Segment.pageEnd(bufferAt + bytes), segmentBytes);
     int zeros = (int) (pageEnd - bufferAt - bytes);
-    ensureBuffer(zeros);
     try {
       segment.write(buffer.put(ZEROS, 0, zeros).flip(), bufferAt);
     } catch (StorageException e) {
@@ -161,23 +272,6 @@ final class LogAppender {
     }
     bufferAt += bytes;
     buffer.clear();
-    if (buffer.capacity() > BUFFER_BYTES_KEPT) {
-      buffer = ByteBuffer.allocate(0);
-    }
-  }
-
-  private boolean fits(long bodyBytesMax) {
-    long end = bufferAt + buffer.position() + RecordFrame.sizeOf(bodyBytesMax) + SEALED_BYTES;
-    return end <= segmentBytes;
-  }
-
-  private void ensureBuffer(long moreBytes) {
-    if (buffer.remaining() < moreBytes) {
-      long needed = buffer.position() + moreBytes;
-      int capacity =
-          Math.toIntExact(Math.max(needed + needed / 4, Math.min(BUFFER_BYTES, segmentBytes)));
-      buffer = ByteBuffer.allocateDirect(capacity).put(buffer.flip());
-    }
   }
 
   /**
@@ -228,9 +322,7 @@ final class LogAppender {
     segment = created;
     summary = new SegmentSummary(created);
     for (GroupIndex group : groups.get()) {
-      append(
-          RecordBody.sizeOfGroupState(group),
-          (out, shift) -> RecordBody.writeGroupState(out, group));
+      append(RecordBody.sizeOfGroupState(group), out -> RecordBody.writeGroupState(out, group));
     }
     writeOut();
     created.writeHeader(bufferAt);

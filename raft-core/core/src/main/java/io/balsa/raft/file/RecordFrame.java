@@ -1,6 +1,8 @@
 package io.balsa.raft.file;
 
+import io.balsa.raft.model.Bytes;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
@@ -58,13 +60,35 @@ final class RecordFrame {
     while (buffer.position() < bodyAt + align(bodyBytes)) {
       buffer.put((byte) 0);
     }
+    putFields(buffer, frameAt, bodyBytes, position, chain, durableThrough);
+    int checksum = checksum(buffer, frameAt, bodyBytes, position);
+    buffer.putInt(frameAt + CHECKSUM_AT, checksum);
+    return checksum;
+  }
+
+  /** Like {@link #seal}, for a body in pieces. Writes the header to the start of the buffer, and appends the padding to the pieces. */
+  static int sealPieces(
+      ByteBuffer header, List<Bytes> body, Position position, int chain, long durableThrough) {
+    int bodyBytes = Math.toIntExact(body.stream().mapToLong(Bytes::size).sum());
+    body.add(Bytes.wrap(new byte[(int) (align(bodyBytes) - bodyBytes)]));
+    putFields(header, 0, bodyBytes, position, chain, durableThrough);
+    CRC32C crc = beginChecksum(header, 0, position);
+    body.forEach(piece -> piece.update(crc));
+    header.putInt(CHECKSUM_AT, (int) crc.getValue());
+    return (int) crc.getValue();
+  }
+
+  private static void putFields(
+      ByteBuffer buffer,
+      int frameAt,
+      int bodyBytes,
+      Position position,
+      int chain,
+      long durableThrough) {
     buffer.putInt(frameAt, bodyBytes);
     buffer.putInt(frameAt + 4, chain);
     buffer.putLong(frameAt + 8, durableThrough);
-    int checksum = checksum(buffer, frameAt, bodyBytes, position);
-    buffer.putInt(frameAt + CHECKSUM_AT, checksum);
     buffer.putInt(frameAt + TAG_AT, position.tag());
-    return checksum;
   }
 
   static int bodyBytes(ByteBuffer buffer, int frameAt) {
@@ -96,6 +120,12 @@ final class RecordFrame {
   }
 
   private static int checksum(ByteBuffer buffer, int frameAt, int bodyBytes, Position position) {
+    CRC32C crc = beginChecksum(buffer, frameAt, position);
+    crc.update(part(buffer, frameAt + HEADER_BYTES, (int) align(bodyBytes)));
+    return (int) crc.getValue();
+  }
+
+  private static CRC32C beginChecksum(ByteBuffer buffer, int frameAt, Position position) {
     CRC32C crc = new CRC32C();
     ByteBuffer where = ByteBuffer.allocate(3 * Long.BYTES);
     crc.update(
@@ -105,8 +135,7 @@ final class RecordFrame {
             .putLong(position.offset())
             .flip());
     crc.update(part(buffer, frameAt, CHECKSUM_AT));
-    crc.update(part(buffer, frameAt + HEADER_BYTES, (int) align(bodyBytes)));
-    return (int) crc.getValue();
+    return crc;
   }
 
   private static ByteBuffer part(ByteBuffer buffer, int at, int bytes) {

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SegmentPreallocator implements AutoCloseable {
   /** The size of each write that fills a new file with zeros. A few large writes are faster than many small ones. */
-  private static final int ZEROS_BYTES = 64 << 10;
+  private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(64 << 10);
 
   /** The maximum total size of the files that are kept for reuse. A single file may exceed this limit. */
   private static final long RECYCLED_BYTES_MAX = 64L << 20;
@@ -130,7 +130,7 @@ final class SegmentPreallocator implements AutoCloseable {
     try {
       Disk.File file = disk.open(path, Disk.Access.TRUNCATE);
       try {
-        ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(ZEROS_BYTES, bytes));
+        ByteBuffer zeros = ZEROS.duplicate();
         for (long at = 0; at < bytes; at += zeros.limit()) {
           zeros.clear().limit((int) Math.min(zeros.capacity(), bytes - at));
           file.writeFully(zeros, at);

@@ -80,7 +80,7 @@ final class SegmentSummary {
         return;
       }
       out.put(in.slice(at, kept));
-      at += EntryLayout.HEADER_BYTES + EntryLayout.payloadBytes(in, at);
+      at += body.isSummary() ? kept : EntryLayout.HEADER_BYTES + EntryLayout.payloadBytes(in, at);
     }
     out.putInt(start - Integer.BYTES, out.position() - start);
   }

@@ -9,7 +9,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * When a host compresses the entries and snapshots that it sends. Both hosts need {@code com.github.luben:zstd-jni}, and neither may
- * have chosen {@link #NEVER}; otherwise their connections work without compression. Frames above 2 MiB are never compressed.
+ * have chosen {@link #NEVER}; otherwise their connections work without compression. Frames above 2 MiB are never compressed,
+ * nor are those above 64 KiB in a JVM with less than 24 MiB of direct memory.
  *
  * <p>The sizes of compressed packets let the author of one command test guesses about others, also inside a VPN.
  */

@@ -25,7 +25,7 @@ final class ConnectionPipeline {
       protected void initChannel(Channel channel) {
         encryption.newHandlers(channel.alloc()).forEach(channel.pipeline()::addLast);
         FrameDecoder frames = new FrameDecoder(Handshake.BODY_BYTES_MAX);
-        channel.pipeline().addLast(frames, handler.apply(frames));
+        channel.pipeline().addLast(new PacedWrites(channel), frames, handler.apply(frames));
       }
     };
   }

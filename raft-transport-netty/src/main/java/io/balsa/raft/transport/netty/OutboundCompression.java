@@ -47,7 +47,7 @@ final class OutboundCompression implements UnaryOperator<ByteBuf> {
   @Override
   public ByteBuf apply(ByteBuf plain) {
     int size = plain.readableBytes();
-    if (size < BYTES_MIN || size > bytesMax) {
+    if (size < BYTES_MIN || size > bytesMax || !plain.isDirect()) {
       return plain;
     }
     long startedAt = System.nanoTime();

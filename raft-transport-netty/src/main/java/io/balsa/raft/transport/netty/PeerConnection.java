@@ -289,7 +289,15 @@ final class PeerConnection {
   }
 
   private void write(Channel ready, SendQueue.Batch batch) {
-    ByteBuf frame = FrameLayout.frame(ready.alloc(), FrameType.MESSAGES, batch.body());
+    ByteBuf frame;
+    try {
+      frame = FrameLayout.frame(ready.alloc(), FrameType.MESSAGES, batch.body());
+    } catch (OutOfMemoryError e) {
+      queue.release(batch); // Otherwise, the queue would stay full for good.
+      counters.dropped(batch.messages());
+      ready.pipeline().fireExceptionCaught(e);
+      return;
+    }
     int bytes = frame.readableBytes();
     ready
         .write(compression.apply(frame))

@@ -1,5 +1,6 @@
 package io.balsa.raft.transport.netty;
 
+import io.balsa.raft.transport.netty.wire.FrameLayout;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBufAllocator;
@@ -46,7 +47,9 @@ enum SocketTypes {
    * payloads with the entry cache.
    */
   private static final WriteBufferWaterMark WATER_MARK =
-      new WriteBufferWaterMark(512 << 10, 1 << 20);
+      new WriteBufferWaterMark(
+          Math.min(512 << 10, 2 * FrameLayout.DIRECT_BYTES_MAX),
+          Math.min(1 << 20, 4 * FrameLayout.DIRECT_BYTES_MAX));
 
   /**
    * The pooled allocator, instead of Netty 4.2's default. With a heap of up to 512 MB, the default allocator doesn't reuse

@@ -44,14 +44,36 @@ record SystemDisk(boolean flushes) implements Disk {
   }
 
   private record SystemFile(FileChannel channel, boolean flushes) implements Disk.File {
+    /** The JDK copies a heap buffer through native memory of the same size, which each thread then keeps. */
+    private static final int HEAP_BYTES_MAX = 256 << 10;
+
     @Override
     public int read(ByteBuffer into, long offset) throws IOException {
-      return channel.read(into, offset);
+      int limit = limitToPiece(into);
+      try {
+        return channel.read(into, offset);
+      } finally {
+        into.limit(limit);
+      }
     }
 
     @Override
     public int write(ByteBuffer from, long offset) throws IOException {
-      return channel.write(from, offset);
+      int limit = limitToPiece(from);
+      try {
+        return channel.write(from, offset);
+      } finally {
+        from.limit(limit);
+      }
+    }
+
+    /** Returns the former limit. */
+    private static int limitToPiece(ByteBuffer buffer) {
+      int limit = buffer.limit();
+      if (!buffer.isDirect() && buffer.remaining() > HEAP_BYTES_MAX) {
+        buffer.limit(buffer.position() + HEAP_BYTES_MAX);
+      }
+      return limit;
     }
 
     @Override

@@ -35,28 +35,44 @@ public final class FrameDecompressor implements AutoCloseable {
   }
 
   /**
-   * Decompresses the blocks. Copies them through direct memory, because native code that works on arrays holds up the garbage
+   * Decompresses the blocks. Copies them through direct memory in pieces, because native code that works on arrays holds up the garbage
    * collector.
    */
   private byte[] expand(ByteBuffer blocks, int size) throws WireFormatException {
-    int length = blocks.remaining();
-    int room = size + 1; // The extra byte reveals a stream that yields too much.
-    ByteBuf scratch = allocator.directBuffer(length + room);
+    int sourceBytes = Math.min(blocks.remaining(), FrameLayout.DIRECT_BYTES_MAX / 2);
+    // The extra byte reveals a stream that yields too much.
+    int targetBytes = Math.min(size + 1, FrameLayout.DIRECT_BYTES_MAX / 2);
+    byte[] result = new byte[size];
+    ByteBuffer body = ByteBuffer.wrap(result);
+    ByteBuf scratch = allocator.directBuffer(sourceBytes + targetBytes);
     try {
-      ByteBuffer source = scratch.writeBytes(blocks).nioBuffer();
-      ByteBuffer target = scratch.nioBuffer(length, room);
-      stream.decompressDirectByteBufferStream(target, source);
-      if (source.hasRemaining() || target.remaining() != 1) {
-        throw new WireFormatException("a compressed frame doesn't yield its " + size + " bytes");
+      ByteBuffer source = scratch.nioBuffer(0, sourceBytes).slice().limit(0);
+      ByteBuffer target = scratch.nioBuffer(sourceBytes, targetBytes).slice();
+      do {
+        if (!source.hasRemaining()) {
+          int step = Math.min(blocks.remaining(), sourceBytes);
+          source.clear().put(blocks.slice(blocks.position(), step)).flip();
+          blocks.position(blocks.position() + step);
+        }
+        stream.decompressDirectByteBufferStream(target.clear(), source);
+        if (target.position() > body.remaining()) {
+          throw wrongSize(size);
+        }
+        body.put(target.flip());
+      } while (target.limit() == targetBytes || source.hasRemaining() || blocks.hasRemaining());
+      if (body.hasRemaining()) {
+        throw wrongSize(size);
       }
-      byte[] body = new byte[size];
-      scratch.getBytes(length, body);
-      return body;
+      return result;
     } catch (ZstdException e) {
       throw new WireFormatException("a compressed frame is invalid: " + e.getMessage(), e);
     } finally {
       scratch.release();
     }
+  }
+
+  private static WireFormatException wrongSize(int size) {
+    return new WireFormatException("a compressed frame doesn't yield its " + size + " bytes");
   }
 
   @Override

@@ -4,6 +4,8 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -34,6 +36,13 @@ public final class FrameLayout {
   /** The size of the header. */
   public static final int HEADER_BYTES = 13;
 
+  /**
+   * The size up to which a frame is in direct memory. It is small if the JVM has too little of that for Netty's pool, like the 10 MiB
+   * that buildpacks allow.
+   */
+  public static final int DIRECT_BYTES_MAX =
+      PooledByteBufAllocator.defaultNumDirectArena() > 0 ? 2 << 20 : 64 << 10;
+
   static final int LENGTH_OFFSET = 0;
   static final int TYPE_OFFSET = 4;
   static final int CRC_OFFSET = 5;
@@ -44,7 +53,10 @@ public final class FrameLayout {
   /** Encodes a frame into a new buffer, which the caller must release. */
   public static ByteBuf frame(ByteBufAllocator allocator, FrameType type, MessageLite body) {
     int size = body.getSerializedSize();
-    ByteBuf frame = allocator.directBuffer(HEADER_BYTES + size, HEADER_BYTES + size);
+    ByteBuf frame =
+        HEADER_BYTES + size <= DIRECT_BYTES_MAX
+            ? allocator.directBuffer(HEADER_BYTES + size, HEADER_BYTES + size)
+            : Unpooled.wrappedBuffer(new byte[HEADER_BYTES + size]);
     try {
       ByteBuffer bodyBytes = frame.nioBuffer(HEADER_BYTES, size);
       CodedOutputStream out = CodedOutputStream.newInstance(bodyBytes);

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class FrameDecompressorTest {
   private static final ByteBufAllocator ALLOCATOR = PooledByteBufAllocator.DEFAULT;
@@ -40,6 +41,20 @@ final class FrameDecompressorTest {
               ByteString.copyFrom(
                   source, random.nextInt(9_999), 1 + random.nextInt(1 << (i % 20))));
       assertThat(ByteString.copyFrom(decompressor.decompress(compress(body))))
+          .isEqualTo(body.toByteString());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void largestFrameIsExpandedInPieces(boolean isRandom) throws WireFormatException {
+    byte[] source = new byte[FrameCompressor.BYTES_MAX - 100];
+    if (isRandom) {
+      new Random(1).nextBytes(source);
+    }
+    BytesValue body = BytesValue.of(ByteString.copyFrom(source));
+    try (var large = new FrameDecompressor(ALLOCATOR, FrameCompressor.BYTES_MAX)) {
+      assertThat(ByteString.copyFrom(large.decompress(compress(body))))
           .isEqualTo(body.toByteString());
     }
   }
