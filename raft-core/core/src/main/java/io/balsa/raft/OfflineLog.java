@@ -4,6 +4,7 @@ import io.balsa.raft.driver.StoredGroups;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
+import io.balsa.raft.model.Internal;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
@@ -53,6 +54,12 @@ public final class OfflineLog {
   public static void restore(
       LogStore log, GroupId group, SnapshotMeta base, long epoch, String name) {
     begin(log, group, base, Epochs.firstTermAfter(Math.max(epoch, base.last().epoch()), name));
+  }
+
+  /** Returns whether a snapshot comes from another history than the entries of a log. */
+  @Internal
+  public static boolean contradicts(LogStore log, GroupId group, SnapshotMeta snapshot) {
+    return StoredGroups.contradicts(log, group, snapshot);
   }
 
   private static void begin(LogStore log, GroupId group, SnapshotMeta base, long term) {

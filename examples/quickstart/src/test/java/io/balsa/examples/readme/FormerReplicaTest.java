@@ -1,30 +1,24 @@
 package io.balsa.examples.readme;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.examples.tickets.TicketCounter;
 import io.balsa.examples.tickets.Tickets;
 import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.Trees;
-import io.balsa.raft.OfflineLog;
-import io.balsa.raft.RaftHost;
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.ReadMode;
 import io.balsa.raft.file.FileLogStore;
-import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.EntryId;
-import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.NodeId;
+import io.balsa.raft.objects.ReplicatedMap;
 import io.balsa.raft.objects.ReplicatedObject;
+import io.balsa.raft.server.FormerReplica;
 import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftServer;
-import io.balsa.raft.session.SessionStateMachine;
-import io.balsa.raft.session.SessionStateMachine.ResultCodec;
-import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.server.former.FormerData;
+import io.balsa.raft.server.former.FormerData.Reason;
+import io.balsa.raft.session.SessionException;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.storage.rocksdb.state.Batch;
 import io.balsa.raft.storage.rocksdb.state.RocksStateMachine;
@@ -34,11 +28,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -71,35 +65,6 @@ class FormerReplicaTest {
     }
   }
 
-  // example:read-former
-  /** Opens the copy of a former replica as a group with one member, and returns the result of the query. */
-  static <T> T read(Path copy, String hostName, StateMachine<Bytes> machine, Supplier<T> query) {
-    NodeId self = NodeId.of(hostName);
-    var sessions = SessionStateMachine.of(machine, ResultCodec.BYTES); // as the server wraps it
-    Optional<EntryId> applied =
-        sessions instanceof DurableStateMachine<?> onDisk
-            ? Optional.of(onDisk.lastApplied())
-            : Optional.empty();
-    GroupId group;
-    try (var log = FileLogStore.at(copy.resolve("log"));
-        var snapshots = FileSnapshotStore.at(copy.resolve("snapshots"))) {
-      group = log.groups().firstKey();
-      OfflineLog.makeOnlyVoter(log, snapshots, group, self, applied, Membership::data);
-    }
-    try (RaftHost host =
-        RaftHost.builder(self)
-            .transport(new MemoryNetwork().transport(self)) // can't reach the real cluster
-            .logStore(FileLogStore.at(copy.resolve("log")))
-            .snapshotStore(FileSnapshotStore.at(copy.resolve("snapshots")))
-            .start()) {
-      RaftNode<?> node = host.openGroup(group, sessions, Membership.NONE);
-      node.awaitLeader(Duration.ofMinutes(1));
-      return node.query(ReadMode.LINEARIZABLE, query).join();
-    }
-  }
-
-  // example:end
-
   @AfterEach
   void closeAll() {
     servers.parallelStream().forEach(RaftServer::close);
@@ -108,33 +73,122 @@ class FormerReplicaTest {
 
   @Test
   void objectHasTheCommandsThatItsGroupHasLost() throws IOException {
-    Path copy =
+    String name =
         outvote(
             ReplicatedObject.hosting(Tickets.class, TicketCounter::new),
             client -> ReplicatedObject.of(client.group("data"), Tickets.class).sync().next());
+    Path directory = dir.resolve("n3");
 
     // example:read-former-object
     TicketCounter counter = new TicketCounter();
-    StateMachine<Bytes> machine =
-        ReplicatedObject.hosting(Tickets.class, () -> counter).apply(copy.resolve("state"));
-    long lastTicket = read(copy, "n3", machine, counter::save);
+    FormerReplica.open(directory, name, ReplicatedObject.hosting(Tickets.class, () -> counter))
+        .close();
+    long lastTicket = counter.save();
     // example:end
 
     assertThat(lastTicket).isEqualTo(2);
+    RaftAdmin admin = servers.getLast().admin();
+    assertThat(admin.status().toString()).containsPattern(name + " +n3 +data +outvoted .* you");
+    admin.deleteFormerData("n3", name);
+    assertThat(FormerReplica.list(directory)).noneMatch(data -> data.name().equals(name));
+    assertThat(admin.status().toString()).doesNotContain(name);
+  }
+
+  @Test
+  void mapAnswersQueriesAndNoCommands() throws IOException {
+    var machines = ReplicatedMap.hosting(String.class, Long.class);
+    String name =
+        outvote(
+            machines,
+            client ->
+                ReplicatedMap.of(client.group("data"), String.class, Long.class)
+                    .put("a", 7L)
+                    .join());
+
+    try (var former = FormerReplica.open(dir.resolve("n3"), name, machines)) {
+      var map = ReplicatedMap.of(former.group(), String.class, Long.class);
+      assertThat(map.all().join()).isEqualTo(Map.of("a", 7L));
+      assertThatThrownBy(() -> former.group().propose(LOST, Duration.ofSeconds(1)).join())
+          .hasCauseInstanceOf(SessionException.class);
+    }
   }
 
   @Test
   void stateOnDiskHasTheCommandsThatItsGroupHasLost() throws IOException {
-    Path copy = outvote(Keys::new, client -> client.group("data").propose(LOST).join());
+    String name = outvote(Keys::new, client -> client.group("data").propose(LOST).join());
+    Path directory = dir.resolve("n3");
+    List<FormerData> before = FormerReplica.list(directory);
 
-    try (Keys keys = new Keys(copy.resolve("state"))) {
-      Optional<Bytes> row = read(copy, "n3", keys, () -> keys.read(db -> db.get(LOST)));
+    try (FormerReplica<Keys> former = FormerReplica.open(directory, name, Keys::new)) {
+      Optional<Bytes> row = former.machine().read(db -> db.get(LOST));
       assertThat(row).contains(Bytes.ofLong(2));
+    }
+
+    assertThat(FormerReplica.list(directory)).as("reading changes nothing").isEqualTo(before);
+  }
+
+  /** The replica has stored a snapshot from the majority just before it stopped. */
+  @Test
+  void snapshotOfTheMajorityIsNotTakenForTheFormerState() throws IOException {
+    var machines = ReplicatedObject.hosting(Tickets.class, TicketCounter::new);
+    Consumer<RaftClient> next =
+        client -> ReplicatedObject.of(client.group("data"), Tickets.class).sync().next();
+    String name = outvote(machines, next);
+    try (RaftClient client = RaftClient.builder(SEEDS).network(network).connect()) {
+      IntStream.range(0, 10).forEach(_ -> next.accept(client));
+    }
+    servers.getLast().admin().snapshot("data");
+    closeAll();
+    Path snapshots = dir.resolve("n3/superseded/" + name + "/snapshots");
+    Trees.delete(snapshots);
+    Trees.copy(dir.resolve("n3/snapshots"), snapshots);
+
+    TicketCounter counter = new TicketCounter();
+    FormerReplica.open(
+            dir.resolve("n3"), name, ReplicatedObject.hosting(Tickets.class, () -> counter))
+        .close();
+
+    assertThat(counter.save()).isEqualTo(2);
+  }
+
+  @Test
+  void copyOfAllGroupsOpensWithItsLogOrElseWithItsSnapshot() throws IOException {
+    var machines = ReplicatedObject.hosting(Tickets.class, TicketCounter::new);
+    RaftServer n3 = start(machines, "n1", "n2", "n3");
+    n3.admin().bootstrap();
+    n3.admin().awaitReady(PATIENCE);
+    Tickets tickets = ReplicatedObject.of(n3.group("data"), Tickets.class).sync();
+    tickets.next();
+    n3.admin().snapshot("data");
+    servers.remove(1).close(); // A commit now needs n3.
+    tickets.next();
+    closeAll();
+    Files.delete(dir.resolve("n3/cluster"));
+    Files.writeString(dir.resolve("n3/log/identity"), "damaged");
+
+    List<FormerData> kept = start(machines, "n1", "n2", "n3").formerData();
+
+    assertThat(kept).extracting(FormerData::reason).containsExactly(Reason.DAMAGED_LOG_UNPROVEN);
+    String name = kept.getFirst().name();
+    assertThatThrownBy(() -> FormerReplica.open(dir.resolve("n3"), name, machines))
+        .hasMessageContainingAll("name one of the groups", "data");
+    assertOpensWith(name, 2, false);
+    Files.delete(dir.resolve("n3/superseded/" + name + "/log/0000000000000001.wal"));
+    assertOpensWith(name, 1, true); // The replica may have taken a later snapshot by itself.
+  }
+
+  private void assertOpensWith(String name, long ticketsMin, boolean lacksLog) {
+    TicketCounter counter = new TicketCounter();
+    var machines = ReplicatedObject.hosting(Tickets.class, () -> counter);
+    try (var former =
+        FormerReplica.open(dir.resolve("n3"), name, "data", machines, FileLogStore::at)) {
+      assertThat(former.lacksLog()).isEqualTo(lacksLog);
+      assertThat(counter.save()).isBetween(ticketsMin, 2L);
     }
   }
 
-  /** Makes a call twice, which only n3 then keeps. Returns a copy of the folder in which n3 has set its replica aside. */
-  private Path outvote(Function<Path, StateMachine<Bytes>> machines, Consumer<RaftClient> call)
+  /** Makes a call twice, which only n3 then keeps. Returns the name of the copy that n3 has made of its replica. */
+  private String outvote(Function<Path, StateMachine<Bytes>> machines, Consumer<RaftClient> call)
       throws IOException {
     start(machines, "n1", "n2", "n3").admin().bootstrap();
     servers.get(0).admin().awaitReady(PATIENCE);
@@ -158,22 +212,12 @@ class FormerReplicaTest {
     Await.until("the images serve", PATIENCE, () -> servers.get(0).whyNotReady().isEmpty());
     start(machines, "n3").admin().awaitReady(PATIENCE);
 
-    Path copy = dir.resolve("copy");
-    Trees.copy(outvotedFolder(dir.resolve("n3")), copy);
-    return copy;
-  }
-
-  /** Finds the folder as the page describes it: its file {@code about} has the group's name. */
-  private static Path outvotedFolder(Path host) throws IOException {
-    try (Stream<Path> folders = Files.list(host.resolve("superseded"))) {
-      for (Path folder : folders.toList()) {
-        if (Files.readAllLines(folder.resolve("about")).stream()
-            .anyMatch(line -> line.endsWith(" data"))) {
-          return folder;
-        }
-      }
-    }
-    throw new AssertionError("n3 has kept no outvoted replica");
+    return servers.getLast().formerData().stream()
+        .filter(
+            data -> data.group().equals(Optional.of("data")) && data.reason() == Reason.OUTVOTED)
+        .findAny()
+        .orElseThrow()
+        .name();
   }
 
   /** Starts a host on each directory, whose name begins with the host's. Returns the last one. */

@@ -62,6 +62,7 @@ class AdminCommandTest {
       assertThat(run(1, "SEEDS release-name own")).contains("no deleted group");
       assertThat(run(1, "SEEDS remove-host n9")).contains("Nothing was changed (NO_SUCH_HOST)");
       run(0, "SEEDS set-replicas --group=own 1");
+      assertThat(run(1, "SEEDS delete-former-data n1 ../log")).contains("no former data named");
       run(0, "SEEDS repair-group own");
       assertThat(run(0, "SEEDS recover")).contains("recovered: []");
       assertThat(run(1, "SEEDS restore-group own")).contains("has no archive");

@@ -18,6 +18,9 @@ import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.objects.ReplicatedObject;
+import io.balsa.raft.server.FormerReplica;
+import io.balsa.raft.server.former.FormerData;
+import io.balsa.raft.server.former.FormerData.Reason;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import java.io.IOException;
@@ -32,6 +35,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -84,7 +88,39 @@ final class KeptIncidentsTest {
         List<Path> former = hosts.filesOfC("superseded/g" + id + "-outvoted-\\d+");
         assertThat(former).hasSize(1);
         assertThat(totalOf(former.get(0))).isEqualTo(Incident.TOTAL + Incident.LOST);
+        ThreeHosts.Total total = new ThreeHosts.Total(() -> 0);
+        FormerReplica.open(
+                hosts.filesOfC("").getFirst(),
+                String.valueOf(former.get(0).getFileName()),
+                ReplicatedObject.hosting(Counter.class, () -> total))
+            .close();
+        assertThat(total.total()).isEqualTo(Incident.TOTAL + Incident.LOST);
       }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "DAMAGED_AND_REPAIRED, DAMAGED",
+    "LOG_REPAIRED, DAMAGED_LOG",
+    "OUTVOTED_AND_REPAIRED, OUTVOTED"
+  })
+  void formerDataIsListedAlikeBeforeAndAfterTheFirstStart(Incident incident, Reason reason)
+      throws IOException {
+    try (ThreeHosts hosts = unzip(incident)) {
+      Path directory = hosts.filesOfC("").getFirst();
+      List<FormerData> before = FormerReplica.list(directory);
+
+      hosts.start("c");
+
+      assertThat(before)
+          .isNotEmpty()
+          .allMatch(data -> data.reason() == reason && data.sizeBytes() > 0);
+      assertThat(before.stream().map(FormerData::group))
+          .contains(reason == Reason.DAMAGED_LOG ? Optional.empty() : Optional.of(GROUP));
+      assertThat(hosts.server("c").formerData()).isEqualTo(before);
+      assertThat(hosts.filesOfC("superseded/[^/]+")).hasSameSizeAs(before);
+      assertThat(hosts.filesOfC("log\\..*")).isEmpty();
     }
   }
 
@@ -128,7 +164,7 @@ final class KeptIncidentsTest {
     }
   }
 
-  /** Reads a former replica as {@code docs/library/former-replica.md} describes. */
+  /** Reads a former replica with the program that the guide of release 0.1 shows. */
   private long totalOf(Path former) throws IOException {
     Path copy = dir.resolve("copy");
     Trees.copy(former, copy);

@@ -14,6 +14,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.protocol.bootstrap.Bootstrap;
 import io.balsa.raft.protocol.bootstrap.DirectoryState;
+import io.balsa.raft.protocol.log.Lineage;
 import io.balsa.raft.protocol.membership.Epochs;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.SnapshotStore;
@@ -89,6 +90,14 @@ public final class StoredGroups {
   /** Returns the log store for a closed group. Its writes go through the host's writer, and block until they are durable. */
   LogStore logOfClosedGroup() {
     return new ClosedGroupLog(host.logStore(), batch -> driver.await(host.writer().write(batch)));
+  }
+
+  /** Returns whether a snapshot and a log have different entries at the last index that both include. */
+  public static boolean contradicts(LogStore log, GroupId group, SnapshotMeta snapshot) {
+    RestoredState restored = log.open(group);
+    long common = Math.min(snapshot.index(), restored.lastIndex());
+    Lineage own = Lineage.of(restored, index -> log.read(group, index, index + 1, 1).getFirst());
+    return Lineage.differ(own.nonceAt(common), Lineage.decode(snapshot.lineage()).nonceAt(common));
   }
 
   /** Makes this node the only voter of a group that has lost its majority; see {@link io.balsa.raft.OfflineLog#makeOnlyVoter}. */

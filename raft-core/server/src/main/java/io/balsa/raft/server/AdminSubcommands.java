@@ -242,6 +242,14 @@ final class AdminSubcommands {
     change(admin -> admin.releaseName(group));
   }
 
+  @Command(
+      name = "delete-former-data",
+      description = "Deletes a copy that status lists. It MAY BE THE ONLY COPY of some commands.")
+  void deleteFormerData(
+      @Parameters(paramLabel = "HOST") String host, @Parameters(paramLabel = "NAME") String name) {
+    call(admin -> admin.deleteFormerData(host, name), "deleted");
+  }
+
   @Command(name = "repair-group", description = "Replaces a group's diverged replicas.")
   void repairGroup(
       @Parameters(paramLabel = "GROUP") String group,

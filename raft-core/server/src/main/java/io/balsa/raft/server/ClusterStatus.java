@@ -5,12 +5,16 @@ import io.balsa.raft.model.Membership.Versions;
 import io.balsa.raft.server.admin.ClusterView;
 import io.balsa.raft.server.admin.ClusterView.Copy;
 import io.balsa.raft.server.admin.Diagnosis;
+import io.balsa.raft.server.former.FormerData;
+import io.balsa.raft.server.former.FormerReports;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -49,6 +53,7 @@ public final class ClusterStatus {
     private final boolean isWitness;
     private final boolean isLeaving;
     private final boolean isDrained;
+    private final List<FormerData> formerData;
 
     private Host(ClusterView view, HostRecord host) {
       name = host.getName();
@@ -59,6 +64,14 @@ public final class ClusterStatus {
       isWitness = host.getWitness();
       isLeaving = host.getLeaving();
       isDrained = host.getDrained();
+      formerData =
+          view
+              .reports()
+              .getOrDefault(name, HostReport.getDefaultInstance())
+              .getFormerList()
+              .stream()
+              .map(FormerReports::decode)
+              .toList();
     }
 
     public String name() {
@@ -95,6 +108,11 @@ public final class ClusterStatus {
     /** Returns whether {@link RaftAdmin#drain} has told the cluster to move all leaderships away from this host. */
     public boolean isDrained() {
       return isDrained;
+    }
+
+    /** Returns the copies that the host keeps of replaced replicas, beginning with the oldest. Empty if it doesn't answer. */
+    public List<FormerData> formerData() {
+      return formerData;
     }
 
     private List<String> toRow() {
@@ -319,7 +337,28 @@ public final class ClusterStatus {
                 diagnosis().stream().map(problem -> problem + " (" + problem.cause() + ")"))
             .collect(Collectors.joining("\n- ")),
         table(hostRows),
-        table(groupRows));
+        table(groupRows) + formerTable());
+  }
+
+  private String formerTable() {
+    List<List<String>> rows =
+        new ArrayList<>(
+            List.of(
+                List.of("FORMER DATA", "HOST", "GROUP", "REASON", "TIME", "KIB", "DELETED BY")));
+    for (Host host : hosts) {
+      for (FormerData data : host.formerData) {
+        rows.add(
+            List.of(
+                data.name(),
+                host.name,
+                data.group().orElse("(all)"),
+                data.reason().name().toLowerCase(Locale.ROOT),
+                data.time().truncatedTo(ChronoUnit.SECONDS).toString(),
+                Long.toString(Math.ceilDiv(data.sizeBytes(), 1024)),
+                data.reason().awaitsOperator() ? "you" : "the host"));
+      }
+    }
+    return rows.size() == 1 ? "" : "\n\n" + table(rows);
   }
 
   private static String table(List<List<String>> rows) {

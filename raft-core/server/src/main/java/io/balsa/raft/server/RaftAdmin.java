@@ -8,6 +8,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.admin.AdminCall;
 import io.balsa.raft.server.admin.ClusterView;
 import io.balsa.raft.server.admin.Finalization;
+import io.balsa.raft.server.admin.FormerDataDeletion;
 import io.balsa.raft.server.admin.GroupRepair;
 import io.balsa.raft.server.admin.Recovery;
 import io.balsa.raft.server.client.ClusterClient;
@@ -305,6 +306,14 @@ public final class RaftAdmin {
    */
   public void repairGroup(String name, String keptHost) {
     AdminCall.run(client, call -> call.repeat(new GroupRepair(call, name, keptHost)::advance));
+  }
+
+  /**
+   * Deletes a copy in {@link ClusterStatus.Host#formerData} for good. <b>It may be the only copy of some commands</b>, so first read
+   * it with {@link FormerReplica}.
+   */
+  public void deleteFormerData(String host, String name) {
+    AdminCall.run(client, call -> call.repeat(new FormerDataDeletion(call, host, name)::advance));
   }
 
   /** Stops a group. Its data is kept for the {@linkplain RaftServer.Builder#retention retention}, and then deleted. */

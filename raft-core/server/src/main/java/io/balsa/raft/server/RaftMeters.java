@@ -4,6 +4,7 @@ import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.server.former.FormerData;
 import io.balsa.raft.spi.RaftMetrics;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -48,7 +49,24 @@ public final class RaftMeters implements MeterBinder {
               .tag("node", server.name())
               .register(registry);
       var _ = server.stopped().thenRun(() -> registry.remove(unhealthy));
+      for (FormerData.Reason reason : FormerData.Reason.values()) {
+        Gauge former =
+            Gauge.builder(PREFIX + "former.bytes", server, host -> formerBytes(host, reason))
+                .description("The size of the copies that this host keeps of replaced replicas")
+                .tag("node", server.name())
+                .tag("reason", reason.name().toLowerCase(Locale.ROOT))
+                .tag("awaits.operator", String.valueOf(reason.awaitsOperator()))
+                .register(registry);
+        var _ = server.stopped().thenRun(() -> registry.remove(former));
+      }
     };
+  }
+
+  private static long formerBytes(RaftServer server, FormerData.Reason reason) {
+    return server.formerData().stream()
+        .filter(data -> data.reason() == reason)
+        .mapToLong(FormerData::sizeBytes)
+        .sum();
   }
 
   /** Registers the metrics, and removes the gauges when the node is closed. A node reports its measurements only to the latest registry. */

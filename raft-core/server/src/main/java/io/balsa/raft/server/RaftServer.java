@@ -16,6 +16,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.server.client.ClusterClient;
+import io.balsa.raft.server.former.FormerData;
 import io.balsa.raft.server.host.Host;
 import io.balsa.raft.server.host.Imports;
 import io.balsa.raft.server.host.Startup;
@@ -158,6 +159,11 @@ public final class RaftServer implements RaftService {
   /** Returns the groups whose replicas on this host have stopped, lack a leader or haven't caught up, with the reasons. Doesn't block. */
   public SortedMap<String, String> unhealthyGroups() {
     return host.unhealthyGroups();
+  }
+
+  /** Returns the copies that this host keeps of replaced replicas, beginning with the oldest; see {@link FormerReplica}. Doesn't block. */
+  public List<FormerData> formerData() {
+    return host.formerData();
   }
 
   /**

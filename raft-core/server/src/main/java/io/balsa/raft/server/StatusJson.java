@@ -2,6 +2,7 @@ package io.balsa.raft.server;
 
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership.Versions;
+import io.balsa.raft.server.former.FormerData;
 import io.balsa.raft.server.problem.Problem;
 import java.io.StringWriter;
 import java.time.Instant;
@@ -61,6 +62,20 @@ final class StatusJson {
     json.writeBooleanProperty("isWitness", host.isWitness());
     json.writeBooleanProperty("isLeaving", host.isLeaving());
     json.writeBooleanProperty("isDrained", host.isDrained());
+    json.writeArrayPropertyStart("formerData");
+    host.formerData().forEach(this::writeFormerData);
+    json.writeEndArray();
+    json.writeEndObject();
+  }
+
+  private void writeFormerData(FormerData data) {
+    json.writeStartObject();
+    json.writeStringProperty("name", data.name());
+    json.writeStringProperty("group", data.group().orElse(null));
+    json.writeStringProperty("reason", data.reason().name());
+    json.writeBooleanProperty("awaitsOperator", data.reason().awaitsOperator());
+    json.writeStringProperty("time", data.time().toString());
+    json.writeNumberProperty("sizeBytes", data.sizeBytes());
     json.writeEndObject();
   }
 

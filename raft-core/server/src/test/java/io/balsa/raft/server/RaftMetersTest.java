@@ -42,6 +42,8 @@ final class RaftMetersTest {
           .isNotNegative();
       assertThat(registry.get("balsa.raft.stopped").gauges()).allMatch(gauge -> gauge.value() == 0);
       assertThat(registry.get("balsa.raft.unhealthy.groups").gauge().value()).isNotNegative();
+      assertThat(registry.get("balsa.raft.former.bytes").tag("reason", "outvoted").gauge().value())
+          .isZero();
     }
     assertThat(registry.find("balsa.raft.applied.index").gauges()).isEmpty();
   }

@@ -115,11 +115,7 @@ public record FormerFolder(
     if (!record.matches()) {
       return Optional.empty();
     }
-    Reason reason =
-        Stream.of(Reason.values())
-            .filter(known -> known.name().equals(record.group(1)))
-            .findAny()
-            .orElse(Reason.UNKNOWN);
+    Reason reason = reasonNamed(record.group(1));
     SortedMap<Long, String> groups = new TreeMap<>();
     GROUP
         .matcher(record.group(3))
@@ -135,6 +131,14 @@ public record FormerFolder(
         .forEach(origin -> origins.put(Part.in(origin), origin.group()));
     return Optional.of(
         new FormerFolder(name, reason, Long.parseLong(record.group(2)), groups, origins));
+  }
+
+  /** A reason of a later release is unknown, so that its copy is kept. */
+  static Reason reasonNamed(String name) {
+    return Stream.of(Reason.values())
+        .filter(known -> known.name().equals(name))
+        .findAny()
+        .orElse(Reason.UNKNOWN);
   }
 
   byte[] encode() {

@@ -169,8 +169,7 @@ public record FormerFolders(Disk disk, Path directory) {
    * The host must not run, and no repair may be moving files.
    */
   public void adopt() throws IOException {
-    List<FormerFolder> copies = list();
-    for (FormerFolder copy : copies) {
+    for (FormerFolder copy : list()) {
       Path folder = root().resolve(copy.name());
       if (!disk.exists(folder) && !copy.origins().isEmpty()) {
         Path draft = root().resolve("all.tmp");
@@ -179,15 +178,13 @@ public record FormerFolders(Disk disk, Path directory) {
       } else if (disk.exists(folder) && !disk.exists(folder.resolve(ABOUT))) {
         disk.replace(folder, ABOUT, copy.encode());
       }
-      for (Part part : copy.origins().keySet()) {
-        moveInto(folder, part, locate(copy, part));
-      }
+      moveParts(copy, folder);
       if (copy.group().isEmpty()) {
         returnStates(locate(copy, Part.STATE));
       }
     }
     List<FormerFolder> logs =
-        copies.stream().filter(copy -> copy.reason() == Reason.DAMAGED_LOG).toList();
+        list().stream().filter(copy -> copy.reason() == Reason.DAMAGED_LOG).toList();
     for (int i = 0; i < logs.size() - DAMAGED_LOGS_MAX; i++) {
       delete(logs.get(i));
     }
@@ -207,12 +204,20 @@ public record FormerFolders(Disk disk, Path directory) {
     return true;
   }
 
-  private void moveInto(Path folder, Part part, Path source) throws IOException {
-    if (tryMoveInto(folder, part, source) && !source.startsWith(folder)) {
-      disk.force(directory);
-      if (disk.exists(directory.resolve(part.directory()))) {
-        disk.force(directory.resolve(part.directory()));
+  /** Moves the parts from their origins into the folder. Then forgets these origins, because the next repair uses them again. */
+  private void moveParts(FormerFolder copy, Path folder) throws IOException {
+    SortedMap<Part, String> remaining = new TreeMap<>(copy.origins());
+    for (var origin : copy.origins().entrySet()) {
+      Path source = directory.resolve(origin.getValue());
+      if (tryMoveInto(folder, origin.getKey(), source)) {
+        disk.force(directory);
+        remaining.remove(origin.getKey());
       }
+    }
+    if (remaining.size() < copy.origins().size()) {
+      var moved =
+          new FormerFolder(copy.name(), copy.reason(), copy.millis(), copy.groups(), remaining);
+      disk.replace(folder, ABOUT, moved.encode());
     }
   }
 

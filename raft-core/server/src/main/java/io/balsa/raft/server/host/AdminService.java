@@ -13,6 +13,7 @@ import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.ReadFailedException;
+import io.balsa.raft.server.former.FormerReports;
 import io.balsa.raft.server.locks.LockMachine;
 import io.balsa.raft.server.metadata.HolderRelease;
 import io.balsa.raft.server.metadata.Metadata;
@@ -183,6 +184,10 @@ final class AdminService {
               request.getDiscard(), replica -> recoveries.discardMetadata(replica.getEpoch()));
       case KEEP_REPLICA -> onReplica(request.getKeepReplica(), diverged::keep);
       case REPLACE_REPLICA -> onReplica(request.getReplaceReplica(), diverged::replace);
+      case DELETE_FORMER_DATA ->
+          onReplica(
+              request.getDeleteFormerData(),
+              copy -> replicas.files.superseded.delete(copy.getFormerData()));
       case FINALIZE_UPGRADE -> finalizeUpgrade(request.getFinalizeUpgrade());
       case REHEARSE_FINALIZATION ->
           change(
@@ -225,6 +230,13 @@ final class AdminService {
               .forEach((id, endpoint) -> report.putSeeds(id.value(), endpoint));
           report.addAllConfiguredGroups(server.settings().automaticGroups());
           server.settings().factoryVersion().ifPresent(report::setFactoryVersion);
+          if (isComplete) {
+            replicas
+                .files
+                .superseded
+                .list()
+                .forEach(data -> report.addFormer(FormerReports.encode(data)));
+          }
           report.putAllMachines(replicas.machines.report());
           server
               .settings()

@@ -17,6 +17,7 @@ import io.balsa.raft.server.divergence.DivergenceCheck;
 import io.balsa.raft.server.divergence.DivergenceChecks;
 import io.balsa.raft.server.events.EventBuffer;
 import io.balsa.raft.server.events.EventFeed;
+import io.balsa.raft.server.former.FormerData;
 import io.balsa.raft.server.locks.JobLeaseMachine;
 import io.balsa.raft.server.locks.LockMachine;
 import io.balsa.raft.server.metadata.MetadataMachine;
@@ -31,6 +32,7 @@ import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -207,6 +209,10 @@ public final class Host implements AutoCloseable {
 
   public SortedMap<String, String> unhealthyGroups() {
     return health.unhealthyGroups();
+  }
+
+  public List<FormerData> formerData() {
+    return replicas.files.superseded.list();
   }
 
   public Imports imports() {

@@ -90,6 +90,7 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
       throw unusable(e);
     }
     repairRecordedDamage();
+    adoptFormerData();
     try {
       return opener.get();
     } catch (RaftException e) {
@@ -162,6 +163,7 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
   public void clear() throws IOException {
     repair.clear(log(), List.of(snapshots(), states()), ReplicaFiles.mayHaveOnlyCopy(disk, root));
     new FormerFolders(disk, root).keepUnfinished(runtime.currentTimeMillis());
+    adoptFormerData(); // The records of the replicas still name the groups.
     disk.deleteAll(root.resolve(ReplicaRecords.DIRECTORY));
     disk.force(root);
   }
@@ -175,6 +177,19 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
               .withHost(owner.value())
               .withDetail(settings.self().value());
       throw problem.attachTo(new InvalidConfigException(problem.toString()));
+    }
+  }
+
+  /** A full disk must not prevent the start, so a failure is only logged. The data is also found where it is. */
+  private void adoptFormerData() {
+    try {
+      new FormerFolders(disk, root).adopt();
+    } catch (IOException e) {
+      log.warn(
+          "{}: can't record the former data in {}; the next start tries again: {}",
+          settings.self(),
+          root,
+          e.toString());
     }
   }
 

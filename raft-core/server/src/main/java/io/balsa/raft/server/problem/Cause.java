@@ -156,6 +156,7 @@ public enum Cause {
   /** The arguments don't fit the cluster, for a reason without a cause of its own. */
   INVALID_REQUEST("{detail}"),
   NO_SUCH_HOST("{host} isn't a host of the cluster"),
+  NO_SUCH_FORMER_DATA("{host} has no former data named {detail}"),
   NO_SUCH_GROUP("there is no group {group}"),
   GROUP_EXISTS("the group {group} exists, {detail}"),
   NO_MACHINE("{host} has no state machine for {group}; see RaftServer.Builder.group"),

@@ -47,10 +47,10 @@ class ChainMachine implements StateMachine<Bytes>, SessionListener, AutoCloseabl
   boolean wasNeeded;
 
   /**
-   * Where a repair must keep the log, if the group was deleted when the directory was damaged. No leader can demote the replica
-   * then.
+   * How many kept logs the directory had when it was damaged, if the group was deleted then. No leader can demote the replica, so
+   * the repair must keep one more.
    */
-  Optional<String> keptLog = Optional.empty();
+  Optional<Long> keptLogs = Optional.empty();
 
   /** Whether the state was loaded from a snapshot or a file. The replica then hasn't published the events of the commands in it. */
   boolean wasLoaded;

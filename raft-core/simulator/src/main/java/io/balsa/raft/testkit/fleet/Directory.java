@@ -39,13 +39,23 @@ final class Directory {
     return disk.files().files().stream().anyMatch(file -> file.startsWith(ROOT.resolve(name)));
   }
 
-  /** Returns the name under which the next repair would keep the log permanently. */
-  String nextKeptLog() {
-    int number = 1;
-    while (has("log.kept-" + number)) {
-      number++;
-    }
-    return "log.kept-" + number;
+  /** Returns how many logs repairs have kept for good, because they may be the only copy of some commands. */
+  long keptLogs() {
+    return countLogs("kept");
+  }
+
+  /** Returns whether a repair has set the whole log aside. */
+  boolean hasFormerLog() {
+    return countLogs("(kept|damaged)") > 0;
+  }
+
+  private long countLogs(String kind) {
+    String folder = "/data/(log\\.%1$s-\\d+|superseded/all\\.%1$s-\\d+/log)".formatted(kind);
+    return disk.files().files().stream()
+        .map(file -> String.valueOf(file.getParent()))
+        .filter(parent -> parent.matches(folder))
+        .distinct()
+        .count();
   }
 
   Directory copy(World world) {

@@ -117,7 +117,7 @@ final class Histories implements Checker {
     boolean hasLostData =
         before != null
             && before.wasNeeded
-            && before.keptLog.filter(before.directory::has).isEmpty()
+            && before.keptLogs.filter(count -> before.directory.keptLogs() > count).isEmpty()
             && before.status().persistedIndex() > 0
             && replica.status().lastIndex() == 0;
     // Tolerate an empty replica on a starting host if the group was deleted: a crash may have

@@ -16,7 +16,7 @@ final class Leftovers {
   static void check(Fleet fleet, Site site, ClusterStatus status) {
     for (ClusterStatus.Host listed : status.hosts()) {
       Host host = site.host(listed.name());
-      if (host.directory.has("log.damaged-1") || host.directory.has("log.kept-1")) {
+      if (host.directory.hasFormerLog()) {
         fleet.world.reached("DIRECTORY_REPAIRED");
       } else if (host.directory.has("superseded") && site.damage.recoveries == 0) {
         fleet.world.reached("REPLICA_REPAIRED");

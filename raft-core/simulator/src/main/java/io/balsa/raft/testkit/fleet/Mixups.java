@@ -125,8 +125,8 @@ final class Mixups {
         .values()
         .forEach(replica -> {
           replica.wasNeeded = replica.isRunning() && fleet.histories.isNeeded(replica);
-          replica.keptLog =
-              Optional.of(directory.nextKeptLog()).filter(name -> isMarkedAsDeleted(replica));
+          replica.keptLogs =
+              Optional.of(directory.keptLogs()).filter(_ -> isMarkedAsDeleted(replica));
         });
     host.stop(0);
     host.site.damage.onLoss(host.name);

@@ -8,6 +8,7 @@ import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.former.FormerData.Reason;
 import io.balsa.raft.server.former.FormerFolder;
+import io.balsa.raft.server.former.FormerFolder.Part;
 import io.balsa.raft.server.former.FormerFolders;
 import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.world.LinkSets;
@@ -395,7 +396,7 @@ final class OutvotedReplicaTest extends RepairFixture {
 
     servers.start("n3");
 
-    assertThat(files("")).contains("snapshots.kept-1");
+    assertThat(formerFiles(Reason.DAMAGED_LOG_UNPROVEN, Part.SNAPSHOTS)).isNotEmpty();
   }
 
   @Test

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.server.former.FormerData.Reason;
+import io.balsa.raft.server.former.FormerFolder;
+import io.balsa.raft.server.former.FormerFolder.Part;
+import io.balsa.raft.server.former.FormerFolders;
 import io.balsa.raft.testkit.disk.InterceptedDisk;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
@@ -54,6 +58,15 @@ abstract class RepairFixture {
 
   List<String> files(String directory) throws IOException {
     return servers.disk("n3").files().list(Servers.DATA.resolve(directory));
+  }
+
+  /** Returns the files in one part of the only copy that n3 has kept of all its replicas for this reason. */
+  List<String> formerFiles(Reason reason, Part part) throws IOException {
+    FormerFolders folders = new FormerFolders(servers.disk("n3").files(), Servers.DATA);
+    List<FormerFolder> copies =
+        folders.list().stream().filter(copy -> copy.reason() == reason).toList();
+    assertThat(copies).hasSize(1);
+    return files("superseded/" + copies.getFirst().name() + "/" + part.directory());
   }
 
   /** Makes the disk of n3 too full for a copy of its replica of the group, until the returned flag is set. */

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.server.former.FormerData.Reason;
+import io.balsa.raft.server.former.FormerFolder.Part;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.SimDisk;
 import io.balsa.raft.testkit.world.SimProcess;
@@ -39,7 +41,7 @@ final class RepairTest extends RepairFixture {
     servers.start("n3");
 
     assertVotesAgain();
-    assertThat(files("log.damaged-1")).contains("identity");
+    assertThat(formerFiles(Reason.DAMAGED_LOG, Part.LOG)).contains("identity");
   }
 
   @Test
@@ -50,7 +52,7 @@ final class RepairTest extends RepairFixture {
     servers.start("n3");
 
     assertVotesAgain();
-    assertThat(files("log.damaged-1")).isNotEmpty();
+    assertThat(formerFiles(Reason.DAMAGED_LOG, Part.LOG)).isNotEmpty();
   }
 
   @Test
@@ -134,7 +136,8 @@ final class RepairTest extends RepairFixture {
 
     servers.start("n3");
     assertVotesAgain();
-    assertThat(files("snapshots.kept-1")).contains(String.valueOf(snapshot.getFileName()));
+    assertThat(formerFiles(Reason.DAMAGED_LOG_UNPROVEN, Part.SNAPSHOTS))
+        .contains(String.valueOf(snapshot.getFileName()));
   }
 
   @Test
@@ -159,7 +162,8 @@ final class RepairTest extends RepairFixture {
 
     servers.start("n3");
 
-    assertThat(files("snapshots.kept-1")).contains(String.valueOf(snapshot.getFileName()));
+    assertThat(formerFiles(Reason.DAMAGED_LOG_UNPROVEN, Part.SNAPSHOTS))
+        .contains(String.valueOf(snapshot.getFileName()));
   }
 
   @Test
@@ -171,7 +175,8 @@ final class RepairTest extends RepairFixture {
     servers.start("n3");
 
     assertVotesAgain();
-    assertThat(files("snapshots.kept-1")).contains(String.valueOf(snapshot.getFileName()));
+    assertThat(formerFiles(Reason.DAMAGED_LOG_UNPROVEN, Part.SNAPSHOTS))
+        .contains(String.valueOf(snapshot.getFileName()));
   }
 
   @Test
@@ -302,8 +307,10 @@ final class RepairTest extends RepairFixture {
     servers.awaitReady();
     world.sleep(60 * World.SECOND);
 
-    assertThat(files("superseded")).singleElement().asString().contains("-unfinished-");
-    assertThat(files("state.kept-1")).as("the copy has no state yet").isNotEmpty();
+    assertThat(files("superseded")).filteredOn(name -> name.contains("-unfinished-")).hasSize(1);
+    assertThat(formerFiles(Reason.DAMAGED_LOG_UNPROVEN, Part.STATE))
+        .as("the copy has no state yet")
+        .isNotEmpty();
   }
 
   @Test
