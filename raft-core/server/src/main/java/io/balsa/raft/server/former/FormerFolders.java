@@ -37,6 +37,7 @@ import java.util.regex.Pattern;
  * superseded}. {@link #list} finds these too, and {@link #adopt} gives them the form above.
  */
 @Internal
+@SuppressWarnings("exports") // Only this module uses it.
 public record FormerFolders(Disk disk, Path directory) {
   public static final String STATE_PREFIX = "superseded-";
 

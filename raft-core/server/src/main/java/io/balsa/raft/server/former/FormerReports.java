@@ -7,6 +7,7 @@ import java.util.Optional;
 
 /** Converts {@link FormerData} for the report of a host, and back. */
 @Internal
+@SuppressWarnings("exports") // Only this module uses it.
 public final class FormerReports {
   private FormerReports() {}
 
