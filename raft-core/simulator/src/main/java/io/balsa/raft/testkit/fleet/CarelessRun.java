@@ -108,7 +108,8 @@ final class CarelessRun implements Checker {
 
   /** @param nanos no round begins after this time */
   void run(long nanos) {
-    fleet.checkers.add(this);
+    LastCopies lastCopies = new LastCopies(fleet);
+    fleet.checkers.addAll(List.of(this, lastCopies));
     if (mistakes.needsForeignDirectories()) {
       operator.install();
       mistakes.keepForeignDirectories();
@@ -126,7 +127,10 @@ final class CarelessRun implements Checker {
       }
       roundBeganAt = world.now();
       world.sleep(fleet.random.nextLong(2 * ELECTION));
-      if (fleet.oneIn(4)) {
+      if (world.isEnabled("absences", 0.2) && mistakes.rollsBack() && site.running().size() > 2) {
+        world.sleep(4 * ELECTION);
+        mistakes.rollBackBehindOneHost(operator::takeReplicasFrom);
+      } else if (fleet.oneIn(4)) {
         makeOneMistake();
       } else {
         makeMistakesDuringFaults();
@@ -136,6 +140,8 @@ final class CarelessRun implements Checker {
       }
       operator.settle();
     }
+    isQuiet = true;
+    lastCopies.checkFinally();
   }
 
   private void keepBusy() {

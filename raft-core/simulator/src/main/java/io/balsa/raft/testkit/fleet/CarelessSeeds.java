@@ -23,6 +23,8 @@ public final class CarelessSeeds extends WorldRunner {
         new TreeSet<>(
             List.of(
                 "COPY_SERVES",
+                "LAST_COPY_IN_FORMER_DATA",
+                "ROLLED_BACK_BEHIND_ONE_HOST",
                 "DAMAGED_COPY_REFUSED",
                 "HARMLESS_ROLLBACK",
                 "HISTORY_CHANGED",

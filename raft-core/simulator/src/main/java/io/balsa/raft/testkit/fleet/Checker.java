@@ -15,6 +15,9 @@ interface Checker {
   /** Called repeatedly for a server that belongs to a cluster. */
   default void onIdentity(Host host, HostIdentity identity) {}
 
+  /** Called before the operator destroys, replaces or damages a directory. */
+  default void beforeHarm() {}
+
   /** @param before the replica of this group that has last run in the same directory */
   default void onOpen(ChainMachine replica, @Nullable ChainMachine before) {}
 

@@ -69,7 +69,7 @@ final class Client {
   Optional<AdminException> attempt(String description, Consumer<RaftAdmin> call) {
     fleet.note(process, description);
     try {
-      call.accept(raft.admin());
+      site.requests.make(description, () -> call.accept(raft.admin()));
       fleet.note(process, description + ": done");
       fleet.world.reached("DONE_" + description.split(" ", 2)[0].toUpperCase(Locale.ROOT));
       return Optional.empty();

@@ -68,6 +68,8 @@ final class ClusterRun {
   }
 
   void run(long faultNanos) {
+    LastCopies lastCopies = new LastCopies(fleet);
+    fleet.checkers.add(lastCopies);
     install();
     long end = world.now() + faultNanos;
     fleet.network.setCalm(false);
@@ -109,6 +111,7 @@ final class ClusterRun {
     } else if (live.contains("x") && world.isEnabled("stale-survivor", 0.4)) {
       new StaleSurvivor(fleet, operatorOf(main)).check();
     }
+    lastCopies.checkFinally();
   }
 
   private Faults.Target anyTarget() {
@@ -189,6 +192,7 @@ final class ClusterRun {
     world.reached(
         site.damage.mayHaveLostMajority ? "READY_AFTER_DAMAGE" : "READY_WITHOUT_RECOVERY");
     site.groups.checkExistence(status);
+    site.requests.check(status);
     List<String> live =
         status.groups().stream()
             .filter(group -> !group.isDeleted())

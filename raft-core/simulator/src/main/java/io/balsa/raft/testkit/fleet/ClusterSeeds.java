@@ -23,6 +23,7 @@ public final class ClusterSeeds extends WorldRunner {
   public Set<String> reachable() {
     return Set.of(
         "ALL_REPLICAS_WRONG",
+        "CALL_REFUSED",
         "COMMAND_ACKNOWLEDGED",
         "DIRECTORY_OF_OTHER_HOST_REFUSED",
         "DIRECTORY_REPAIRED",

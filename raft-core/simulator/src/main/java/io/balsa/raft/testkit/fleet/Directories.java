@@ -3,6 +3,7 @@ package io.balsa.raft.testkit.fleet;
 import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
 
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.testkit.world.World;
@@ -38,8 +39,14 @@ final class Directories implements Checker {
     Problem problem = Problem.findIn(failure).orElse(Problem.of(Cause.OTHER));
     // The server may refuse a directory that belongs to another host, even if no owner is
     // recorded here: a crash can hide that a host has claimed a new directory.
-    if (problem.cause() == Cause.DIRECTORY_OF_OTHER_HOST
-        && !host.directory.owner.equals(host.name)) {
+    // A damaged log can't name its owner, but the directory may still belong to another kind of
+    // host.
+    boolean isRefused =
+        problem.cause() == Cause.DIRECTORY_OF_OTHER_HOST
+            || (problem.cause() == Cause.OTHER
+                && failure instanceof InvalidConfigException
+                && host.directory.wasDamaged);
+    if (isRefused && !host.directory.owner.equals(host.name)) {
       fleet.world.reached("DIRECTORY_OF_OTHER_HOST_REFUSED");
       host.stop(3 * World.SECOND);
     } else if (problem.cause() == Cause.DIRECTORY_MOVED && host.hasLeftHome) {

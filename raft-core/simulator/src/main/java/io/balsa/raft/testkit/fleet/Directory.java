@@ -1,6 +1,5 @@
 package io.balsa.raft.testkit.fleet;
 
-import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.world.SimDisk;
 import io.balsa.raft.testkit.world.World;
 import java.nio.file.Path;
@@ -28,12 +27,6 @@ final class Directory {
     disk = new SimDisk(world, label);
   }
 
-  /** Creates a directory with a copy of these files. */
-  Directory(World world, String label, MemoryDisk files) {
-    this(world, label);
-    disk.restore(files);
-  }
-
   /** Returns whether there are files under this name, such as the damaged files that a repair has set aside. */
   boolean has(String name) {
     return disk.files().files().stream().anyMatch(file -> file.startsWith(ROOT.resolve(name)));
@@ -59,7 +52,8 @@ final class Directory {
   }
 
   Directory copy(World world) {
-    Directory copy = new Directory(world, "copy", disk.copy());
+    Directory copy = new Directory(world, "copy");
+    copy.disk.restore(disk.copy());
     copy.owner = owner;
     copy.wasDamaged = wasDamaged;
     return copy;

@@ -25,7 +25,7 @@ import java.util.TreeMap;
 /** Keeps its state and the sessions in a file of its directory, which the server must delete together with the log. */
 final class DurableChainMachine extends ChainMachine
     implements DurableStateMachine<Bytes>, DurableStateMachine.SessionRows {
-  private static final String FILE = "chain";
+  static final String FILE = "chain";
 
   private final Disk disk;
 

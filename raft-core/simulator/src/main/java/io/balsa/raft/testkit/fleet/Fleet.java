@@ -74,7 +74,11 @@ final class Fleet extends Datacenter {
   }
 
   Chain chain(long hash) {
-    return Objects.requireNonNull(chains.get(hash), "no replica has had this state");
+    return findChain(hash).orElseThrow(() -> new AssertionError("no replica has had this state"));
+  }
+
+  Optional<Chain> findChain(long hash) {
+    return Optional.ofNullable(chains.get(hash));
   }
 
   List<Host> hosts() {

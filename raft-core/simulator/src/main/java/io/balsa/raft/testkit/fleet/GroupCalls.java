@@ -5,14 +5,13 @@ import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.problem.AdminException;
 import io.balsa.raft.server.problem.Cause;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Creates and deletes the groups of one cluster, and checks that exactly the expected groups exist. */
 final class GroupCalls {
@@ -27,9 +26,6 @@ final class GroupCalls {
   private final Set<String> live = new TreeSet<>(List.of("x"));
   private final Set<String> busy = new HashSet<>();
   private final Set<String> uncertain = new HashSet<>();
-  private final Set<String> restored = new HashSet<>();
-  private final Set<String> released = new HashSet<>();
-  private final Map<String, Integer> deletions = new HashMap<>();
 
   GroupCalls(Fleet fleet, Site site) {
     this.fleet = fleet;
@@ -41,7 +37,6 @@ final class GroupCalls {
   }
 
   void delete(Client client, String name) {
-    deletions.merge(name, 1, Integer::sum);
     var _ = call(client, "delete", name, false, admin -> admin.deleteGroup(name));
   }
 
@@ -57,7 +52,6 @@ final class GroupCalls {
   }
 
   void restore(Client client, String name, Instant moment) {
-    restored.add(name);
     site.damage.risk(
         () -> call(client, "restore", name, true, admin -> admin.restoreGroup(name, moment)));
   }
@@ -78,7 +72,6 @@ final class GroupCalls {
     if (failure.stream()
         .flatMap(e -> e.problems().stream())
         .anyMatch(problem -> problem.cause() == Cause.NAME_NOT_RELEASED)) {
-      released.add(name);
       client.attempt("release " + name, admin -> admin.releaseName(name));
     }
     return failure;
@@ -92,20 +85,21 @@ final class GroupCalls {
     return live.contains(name) || uncertain.contains(name);
   }
 
-  boolean wasRestored(String name) {
-    return restored.contains(name);
-  }
-
   /**
    * Returns whether a former group with this name may legitimately still run, because the operator has released the name or
    * declared hosts as lost.
    */
   boolean mayHaveRival(String name) {
-    return released.contains(name) || !site.damage.named.isEmpty();
+    return site.requests.has("release " + name) || !site.damage.named.isEmpty();
   }
 
-  int deletions(String name) {
-    return deletions.getOrDefault(name, 0);
+  /** Returns the times of the calls that may have deleted a group of this name. */
+  Stream<Long> deletionTimes(String name) {
+    return site.requests.times("delete " + name);
+  }
+
+  long deletions(String name) {
+    return deletionTimes(name).count();
   }
 
   /**

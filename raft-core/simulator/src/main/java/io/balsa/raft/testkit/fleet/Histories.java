@@ -107,7 +107,7 @@ final class Histories implements Checker {
       if (before == null || before.status().membership().voters().isEmpty()) {
         fleet.world.reached("GROUP_RESTORED");
         fleet.check(
-            site.groups.wasRestored(replica.name),
+            site.requests.has("restore " + replica.name),
             "AnnouncedLoss",
             () -> replica + " was restored without a request");
       } else {
@@ -211,7 +211,7 @@ final class Histories implements Checker {
   private void onRecovery(Site site, Era era, ChainMachine survivor) {
     fleet.world.reached("GROUP_RECOVERED");
     fleet.check(
-        site.damage.recoveries > 0,
+        site.requests.has("recover"),
         "AnnouncedLoss",
         () -> survivor + " was recovered without a request");
     fleet.check(

@@ -281,6 +281,7 @@ final class Host extends Machine {
   /** Stops the server for {@code downNanos}, and makes another directory its own. Returns the former one. */
   @CanIgnoreReturnValue
   Directory mount(Directory other, long downNanos) {
+    fleet.tell(Checker::beforeHarm);
     stop(downNanos);
     hasLeftHome = true;
     error = Optional.empty();
@@ -294,6 +295,13 @@ final class Host extends Machine {
   /** Stops the server, and hides its own directory behind another until the operator mounts it again. */
   void mountByMistake(Directory wrong) {
     unmounted = mount(wrong, World.FOREVER);
+  }
+
+  /** Returns the host's own disk, which the operator is about to damage. */
+  SimDisk diskToDamage() {
+    fleet.tell(Checker::beforeHarm);
+    own().wasDamaged = true;
+    return own().disk;
   }
 
   void swapDirectories(Host other) {

@@ -75,6 +75,19 @@ final class Installation {
     client.attempt("drain " + drained, admin -> admin.drain(drained));
   }
 
+  /** Deletes a group, or moves all replicas away from a host. */
+  void takeReplicasFrom(Host host) {
+    if (fleet.oneIn(2)) {
+      site.excuses.onRecovery(); // A new group of that name begins empty.
+      site.groups.delete(client, fleet.pick(fleet.declared));
+    } else {
+      client.attempt("replicas 1", admin -> admin.setReplicas(1));
+      if (fleet.oneIn(2)) {
+        client.attempt("remove " + host.name, admin -> admin.removeHost(host.name));
+      }
+    }
+  }
+
   /** Follows the advice until all hosts serve, and installs a new cluster if this one is lost. */
   void settle() {
     new Operator(client, 2, site.excuses::explains)

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -35,13 +36,13 @@ final class Mistakes {
   }
 
   private record Image(
-      MemoryDisk files, long cluster, long takenAt, Map<String, Chain> acknowledged) {}
+      Directory files, long cluster, long takenAt, Map<String, Chain> acknowledged) {}
 
   private final Site site;
   private final Fleet fleet;
   private final List<Kind> kinds;
   private final Map<String, List<Image>> images = new HashMap<>();
-  private final Map<String, MemoryDisk> foreign = new HashMap<>();
+  private final Map<String, Directory> foreign = new HashMap<>();
   private char lastSite = 'A';
 
   Mistakes(Site site) {
@@ -61,7 +62,7 @@ final class Mistakes {
 
   /** Copies the disks of a cluster that is about to be replaced, so that a later mistake can give hosts another cluster's data. */
   void keepForeignDirectories() {
-    site.running().forEach(host -> foreign.put(host.name, host.own().disk.copy()));
+    site.running().forEach(host -> foreign.put(host.name, host.own().copy(fleet.world)));
   }
 
   void takeImages(List<Host> hosts) {
@@ -71,7 +72,7 @@ final class Mistakes {
             .computeIfAbsent(host.name, name -> new ArrayList<>())
             .add(
                 new Image(
-                    host.own().disk.copy(),
+                    host.own().copy(fleet.world),
                     site.cluster,
                     fleet.world.now(),
                     site.answers.acknowledged(host)));
@@ -108,6 +109,26 @@ final class Mistakes {
     }
   }
 
+  /**
+   * Rolls all hosts but one back while that one is down, and changes the cluster before it returns. It then has the only copy of some
+   * commands, and hears of its replica's end before it hears any leader. Blocks.
+   */
+  void rollBackBehindOneHost(Consumer<Host> change) {
+    Host absent = fleet.pick(site.running());
+    fleet.note("op", "rolls back all but " + absent + ", which is down");
+    fleet.world.reached("ROLLED_BACK_BEHIND_ONE_HOST");
+    absent.stop(World.FOREVER);
+    rollBack(site.running().stream().filter(host -> host != absent).toList(), false);
+    fleet.world.sleep(6 * CarelessRun.ELECTION);
+    change.accept(absent);
+    fleet.world.sleep(fleet.someNanos() / 2);
+    absent.restart();
+  }
+
+  boolean rollsBack() {
+    return kinds.contains(Kind.ROLLED_BACK);
+  }
+
   private void restart(Host host) {
     host.restartAfter(fleet.oneIn(2) ? 0 : fleet.someNanos() / 8);
   }
@@ -122,7 +143,7 @@ final class Mistakes {
   private void unmount(Host host) {
     host.refills = false;
     site.excuses.onHarm(host.name); // A learner is refilled without the setting.
-    mount(host, new MemoryDisk());
+    mount(host, new Directory(fleet.world, host.endpoint));
   }
 
   private void mountDirectoryOfOtherHost(Host host) {
@@ -131,18 +152,18 @@ final class Mistakes {
             .filter(other -> other != host && other.member().isPresent())
             .toList();
     if (!others.isEmpty()) {
-      mount(host, fleet.pick(others).directory.disk.copy());
+      mount(host, fleet.pick(others).directory);
     }
   }
 
-  private void mount(Host host, MemoryDisk files) {
-    host.mountByMistake(new Directory(fleet.world, host.endpoint, files));
+  private void mount(Host host, Directory original) {
+    host.mountByMistake(original.copy(fleet.world));
     restart(host);
   }
 
   /** Flips a bit in the log or a snapshot, or deletes such a file, or the whole log. */
   private void damage(Host host) {
-    MemoryDisk disk = host.own().disk.files();
+    MemoryDisk disk = host.diskToDamage().files();
     String names =
         fleet.pick(
             List.of(
@@ -180,7 +201,9 @@ final class Mistakes {
         Image image = fleet.pick(own);
         fleet.note(host, "returns to its image from " + image.takenAt() / World.MILLI + " ms");
         restart(host);
-        host.own().disk.restore(image.files());
+        fleet.tell(Checker::beforeHarm);
+        host.own().disk.restore(image.files().disk.copy());
+        host.own().wasDamaged = image.files().wasDamaged;
         site.excuses.onHarm(host.name);
         if (isHarmless) {
           fleet.world.reached("HARMLESS_ROLLBACK");

@@ -130,11 +130,9 @@ final class Mixups {
         });
     host.stop(0);
     host.site.damage.onLoss(host.name);
-    directory.wasDamaged = true;
     hasFlippedBits = true;
     boolean mayHitSnapshot = !fleet.oneIn(3);
-    directory
-        .disk
+    host.diskToDamage()
         .flipBit(
             file -> mayHitSnapshot && file.toString().matches("/data/snapshots/\\d+\\.snapshot"))
         .or(() -> directory.disk.flipBit(Directory.ROOT.resolve("log/identity")::equals))

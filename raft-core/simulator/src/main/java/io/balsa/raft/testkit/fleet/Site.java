@@ -27,6 +27,7 @@ final class Site {
   final List<Host> hosts = new ArrayList<>();
   final Damage damage;
   final GroupCalls groups;
+  final Requests requests = new Requests(this);
   final Orders orders;
   final Importer importer;
 
