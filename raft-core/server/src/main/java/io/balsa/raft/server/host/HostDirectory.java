@@ -88,6 +88,14 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
       new DirectoryFormat(disk, root).upgrade(settings.self().value(), settings.isWitness());
     } catch (IOException e) {
       throw unusable(e);
+    } catch (InvalidConfigException otherKind) {
+      // Its advice to empty the directory would be harmful for that of another host.
+      try (LogStore store = settings.logStores().apply(log())) {
+        requireOwnLog(store);
+      } catch (StorageException e) {
+        otherKind.addSuppressed(e);
+      }
+      throw otherKind;
     }
     repairRecordedDamage();
     adoptFormerData();
