@@ -45,6 +45,7 @@ import org.slf4j.LoggerFactory;
  */
 final class HostAgent {
   private static final Logger log = LoggerFactory.getLogger(HostAgent.class);
+  private static final int HAND_OVER_PAUSE_TIMEOUTS = 10;
 
   /** A problem that recurs within this time isn't logged again. */
   private static final Duration PROBLEM_MEMORY = Duration.ofMinutes(1);
@@ -372,8 +373,8 @@ final class HostAgent {
   }
 
   /**
-   * Transfers the leadership at once if a pinned leader or a drain requires it. After one attempt, leaves that to the priorities,
-   * which wait until the successor is stable.
+   * Transfers the leadership at once if a pinned leader or a drain requires it. Repeats that after a pause, because the
+   * priorities don't move a leadership that another transfer has just pinned.
    */
   private void maybeHandOver(GroupMove move, RaftNode<?> node) {
     GroupRecord group = move.group();
@@ -381,6 +382,12 @@ final class HostAgent {
         && !Objects.equals(
             handOvers.put(group.getId(), group.getGeneration()), group.getGeneration())) {
       moves.put(group.getId(), node.transferLeadership(Set.of(NodeId.of(group.getPlaces(0)))));
+      lane.schedule(
+          server.settings().config().electionTimeout().multipliedBy(HAND_OVER_PAUSE_TIMEOUTS),
+          () -> {
+            handOvers.remove(group.getId(), group.getGeneration());
+            wakeFor(group.getId());
+          });
     }
   }
 
