@@ -171,6 +171,10 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     return monitoredPeers;
   }
 
+  boolean isLeader() {
+    return core.role() == Role.LEADER;
+  }
+
   @Override
   public int compareTo(GroupEventHandler<?> other) {
     int byDeadline = Long.compare(deadline, other.deadline);

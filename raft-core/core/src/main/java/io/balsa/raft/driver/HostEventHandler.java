@@ -175,11 +175,15 @@ final class HostEventHandler implements EventLoop.Handler {
   /**
    * Records a peer's heartbeat. If the peer has restarted, wakes all quiescent groups that monitor it. That includes leaders that
    * still have a quorum, because a peer that has lost its disk doesn't know which nodes to contact.
+   *
+   * <p>A restart goes unnoticed if it precedes the first heartbeat, or the group's quiescence. But a quiescent follower monitors its
+   * leader, so a leader also wakes if the peer expects no heartbeats.
    */
   private void onHostHeartbeat(NodeId from, HostHeartbeat heartbeat) {
-    if (failureDetector.onHeartbeat(from, heartbeat, now)) {
+    boolean hasRestarted = failureDetector.onHeartbeat(from, heartbeat, now);
+    if (hasRestarted || (!heartbeat.expectsHeartbeats() && failureDetector.isNeeded(from))) {
       for (GroupEventHandler<?> group : groups.values()) {
-        if (group.monitoredPeers().contains(from)) {
+        if (group.monitoredPeers().contains(from) && (hasRestarted || group.isLeader())) {
           wake(group);
         }
       }

@@ -93,6 +93,12 @@ public final class HostFailureDetector {
     return restarted && peer.quiescentGroups > 0;
   }
 
+  /** Returns whether a quiescent group depends on the peer. */
+  public boolean isNeeded(NodeId peer) {
+    Peer monitored = peers.get(peer);
+    return monitored != null && monitored.quiescentGroups > 0;
+  }
+
   private Peer monitored(NodeId peer, long now) {
     if (peers.isEmpty()) {
       tickAt = nextTickAfter(now);

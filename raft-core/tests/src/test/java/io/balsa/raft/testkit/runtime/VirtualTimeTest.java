@@ -364,6 +364,27 @@ final class VirtualTimeTest {
     assertThat(learner.status().lastIndex()).isEqualTo(node.status().lastIndex());
   }
 
+  /** The leader's host has had no heartbeat from the former process, so it can't tell that the new one is another. */
+  @Test
+  void learnerThatLosesItsDiskJustAsTheGroupBecomesQuiescentIsRefilled() {
+    RaftNode<Integer> node = compacted(0, new Machine(0));
+    host(B).openGroup(GroupId.of(0), new Machine(0), Membership.NONE);
+    var addition =
+        new MembershipChange(
+            Optional.empty(), new TreeSet<>(List.of(A)), new TreeSet<>(List.of(B)), true);
+    runtime.join(node.changeMembership(addition.withEndpoints(Map.of(B, "b"))));
+    while (sent.stream()
+        .noneMatch(each -> each instanceof Message.HeartbeatResponse it && it.quiescent())) {
+      runtime.advance(Duration.ofMillis(10));
+    }
+
+    Objects.requireNonNull(hosts.remove(B)).close();
+    RaftNode<Integer> learner = host(B).openGroup(GroupId.of(0), new Machine(0), Membership.NONE);
+    runtime.advance(MINUTE);
+
+    assertThat(learner.status().lastIndex()).isEqualTo(node.status().lastIndex());
+  }
+
   private RaftHost host(NodeId id) {
     return host(id, new MemorySnapshotStore());
   }
