@@ -6,6 +6,7 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.storage.rocksdb.database.Database;
+import io.balsa.raft.storage.rocksdb.database.NativeLibrary;
 import io.balsa.raft.storage.rocksdb.database.PageCacheLoader;
 import io.balsa.raft.storage.rocksdb.database.RowRange;
 import io.balsa.raft.storage.rocksdb.log.RocksFailures;
@@ -49,7 +50,7 @@ final class RocksDatabase extends Database implements Prefetcher {
   private static final int BACKGROUND_JOBS = 3;
 
   static {
-    RocksDB.loadLibrary();
+    NativeLibrary.load();
   }
 
   private final CompletableFuture<Void> damaged;

@@ -1,6 +1,7 @@
 package io.balsa.raft.storage.rocksdb.log;
 
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.storage.rocksdb.database.NativeLibrary;
 import io.balsa.raft.storage.rocksdb.database.TableFormat;
 import java.nio.file.Path;
 import java.util.Properties;
@@ -46,7 +47,7 @@ final class LogDatabase implements AutoCloseable {
 
   /** @throws StorageException if the database is in use, missing or damaged */
   static LogDatabase open(Path directory, long memtableBytes, boolean create) {
-    RocksDB.loadLibrary();
+    NativeLibrary.load();
     UnreadableRecords.refuse(directory);
     try {
       // Succeeds only if the write-ahead log is completely intact.

@@ -2,6 +2,7 @@ package io.balsa.raft.storage.rocksdb.state;
 
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.storage.rocksdb.database.Database;
+import io.balsa.raft.storage.rocksdb.database.NativeLibrary;
 import io.balsa.raft.storage.rocksdb.database.TableFormat;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -32,7 +33,7 @@ public final class RocksMemory {
   private static final long FILE_BYTES = 16 << 20;
 
   static {
-    RocksDB.loadLibrary();
+    NativeLibrary.load();
   }
 
   /** The 512 MiB of all state machines that aren't given other memory. */
