@@ -9,11 +9,13 @@ import com.google.gson.JsonParser;
 import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.raft.server.AdminCommand;
 import io.balsa.raft.server.JobLeases;
+import io.balsa.raft.server.LockHold;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.transport.netty.NettyNetwork;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,7 +35,7 @@ class AdminCommandTest {
     assertThat(run(1, "--timeout=0 SEEDS bootstrap")).contains("not finished");
     try (var server =
         RaftServer.builder("n1", dir, seeds)
-            .groups((name, state) -> JobLeases.hosting().apply(state))
+            .groups((name, state) -> JobLeases.hosting().apply(state), 1)
             .allowLocalAdministration()
             .start()) {
       assertThat(json(3).get("pending").getAsString()).contains("belongs to no cluster");
@@ -49,7 +51,7 @@ class AdminCommandTest {
       assertThat(json(0).getAsJsonArray("groups").get(2).toString())
           .isEqualTo(
               "{'name':'own','places':['n1'],'ready':['n1'],'leader':'n1','deletedAt':null,"
-                  .concat("'versions':{'finalized':0,'members':{}},")
+                  .concat("'versions':{'finalized':1,'members':{'n1':1}},")
                   .concat("'pinnedLeader':null,'health':'HEALTHY','problems':[],'diagnosis':[]}")
                   .replace('\'', '"'));
       run(0, "SEEDS transfer-leadership own n1");
@@ -92,6 +94,42 @@ class AdminCommandTest {
     try (var _ = RaftServer.builder("n1", dir, seeds).start()) {
       assertThat(run(1, "SEEDS bootstrap")).contains("allowAdministration");
     }
+  }
+
+  @Test
+  void holdersAreListedAndRevoked(@TempDir Path dir) {
+    try (var server =
+        RaftServer.builder("n1", dir, seeds)
+            .group("job-leases", JobLeases.hosting())
+            .allowAdministration(client -> true)
+            .start()) {
+      server.admin().bootstrap();
+      LockHold hold = server.locks().acquire("a\n\033[2J\177\u202e").join();
+      JobLeases jobs = JobLeases.of(server.group("job-leases"));
+      assertThat(jobs.acquire("report", "secret", Duration.ofHours(23), Duration.ZERO).join())
+          .isTrue();
+      String pid = Long.toString(ProcessHandle.current().pid());
+
+      assertThat(run(0, "SEEDS locks"))
+          .hasLineCount(2)
+          .matches("[ -~\\r\\n]*")
+          .contains("\"a\\n\\u001B[2J\\u007F\\u202E\"", pid, Thread.currentThread().getName());
+      assertThat(run(0, "SEEDS locks --json b").strip()).isEqualTo("[]");
+      JsonObject lock = first("SEEDS locks --json");
+      assertThat(lock.get("host").getAsString()).isNotEmpty();
+      String name = lock.get("name").getAsString();
+      run(1, "SEEDS revoke-lock " + name + " 7");
+      run(0, "SEEDS revoke-lock " + name + " " + lock.get("token"));
+      hold.lost().join();
+
+      assertThat(run(0, "SEEDS job-leases")).contains("report", pid).doesNotContain("secret");
+      run(0, "SEEDS revoke-job-lease report " + first("SEEDS job-leases --json").get("id"));
+      assertThat(run(0, "SEEDS job-leases")).hasLineCount(1);
+    }
+  }
+
+  private JsonObject first(String line) {
+    return JsonParser.parseString(run(0, line)).getAsJsonArray().get(0).getAsJsonObject();
   }
 
   @ParameterizedTest

@@ -1,12 +1,16 @@
 package io.balsa.kv.kept;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.kept.Application.Log;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.JobLeases;
+import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.server.ReplicatedLocks;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.RefusedException;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.io.IOException;
@@ -71,6 +75,28 @@ final class KeptLibraryTest {
     stateTables.assertNewOnesHaveTheSameFormat();
     if (log == Log.ROCKSDB) {
       logTables.assertNewOnesHaveTheSameFormat();
+    }
+  }
+
+  @Test
+  void recordedHoldersAreRevokedOnlyAfterTheFinalization() throws IOException {
+    try (RaftServer server = start(kept.unzip(Log.FILES.server(), dir), Log.FILES)) {
+      RaftAdmin admin = server.admin();
+      long token = admin.locks("lock1").getFirst().token();
+      long id = admin.jobLeases("jobs").getFirst().id();
+      if (admin.status().group("jobs").orElseThrow().versions().finalized() == 0) {
+        assertThatThrownBy(() -> admin.revokeLock("lock1", token))
+            .isInstanceOfSatisfying(
+                RefusedException.class,
+                e -> assertThat(e.has(Cause.REVOCATION_UNFINALIZED)).isTrue());
+      }
+
+      admin.finalizeUpgrade();
+      admin.revokeLock("lock1", token);
+      admin.revokeJobLease("jobs", "job1", id);
+
+      assertThat(admin.jobLeases("jobs")).noneMatch(lease -> lease.id() == id);
+      assertThat(runtime.join(server.locks().acquire("lock1")).token()).isGreaterThan(token);
     }
   }
 

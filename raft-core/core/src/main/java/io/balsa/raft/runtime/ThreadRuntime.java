@@ -60,6 +60,11 @@ public final class ThreadRuntime implements RaftRuntime, AutoCloseable {
   }
 
   @Override
+  public Origin origin() {
+    return ThisProcess.origin(Thread.currentThread());
+  }
+
+  @Override
   public Lane lane(String name) {
     return new TaskQueue(name, 1, workers, timers);
   }

@@ -25,6 +25,11 @@ public interface RaftRuntime {
   /** Returns random numbers for secrets, such as tokens. */
   RandomGenerator secureRandom();
 
+  /** Tells an operator where the calling thread runs. By default, this is unknown, so that a simulation repeats exactly. */
+  default Origin origin() {
+    return Origin.UNKNOWN;
+  }
+
   /** Creates a {@link Lane}: a serial executor with timers. Threads have this name while they run its tasks. */
   Lane lane(String name);
 
@@ -92,6 +97,16 @@ public interface RaftRuntime {
     /** Runs a task on this executor repeatedly, with this pause before each run, even if the task throws exceptions. */
     @CanIgnoreReturnValue
     Timer repeat(Duration pause, Runnable task);
+  }
+
+  /**
+   * A thread, as a thread dump on its machine shows it.
+   *
+   * @param host the machine's name, which in Kubernetes is that of the pod
+   * @param thread the thread's name and id, such as {@code worker-3 #41}
+   */
+  record Origin(String host, long pid, String thread) {
+    public static final Origin UNKNOWN = new Origin("", 0, "");
   }
 
   /** A scheduled task. */

@@ -40,6 +40,9 @@ final class AdminSubcommands {
   static final int OUTCOME_UNKNOWN = 5;
   private static final String TIME_FORMAT = "For example, 2030-01-31T12:00:00Z.";
 
+  private static final String JOB_GROUP =
+      "The group of the job leases (default: ${DEFAULT-VALUE}).";
+
   private final PrintStream out;
   private final Runnable disableLogging;
 
@@ -274,6 +277,57 @@ final class AdminSubcommands {
           "Recovers groups without a majority, and CAN LOSE COMMANDS. Recovered locks grant nothing for a minute.")
   void recover(@Parameters(paramLabel = "LOST_HOST", split = ",") @Nullable List<String> lost) {
     change(admin -> out.println("recovered: " + admin.recover(lost == null ? List.of() : lost)));
+  }
+
+  @Command(name = "locks", description = "Lists the holders of locks, permits and leaderships.")
+  void locks(
+      @Option(names = "--json", description = "Prints one line of JSON.") boolean isJson,
+      @Parameters(paramLabel = "PREFIX", arity = "0..1", description = "Selects names.")
+          Optional<String> prefix) {
+    try (RaftClient client = connect()) {
+      List<LockHolder> holders = client.admin().locks(prefix.orElse(""));
+      out.println(isJson ? HolderListing.locksJson(holders) : HolderListing.locksTable(holders));
+    }
+  }
+
+  @Command(
+      name = "revoke-lock",
+      description = "Takes a lock, permit or leadership from the holder of a fencing token.")
+  void revokeLock(
+      @Parameters(paramLabel = "NAME") String name, @Parameters(paramLabel = "TOKEN") long token) {
+    call(
+        admin -> admin.revokeLock(name, token),
+        "revoked; the hold ends when its holder learns this, or after a minute at the latest");
+  }
+
+  @Command(name = "job-leases", description = "Lists the leases of scheduled jobs.")
+  void jobLeases(
+      @Option(names = "--json", description = "Prints one line of JSON.") boolean isJson,
+      @Option(
+              names = "--group",
+              paramLabel = "GROUP",
+              defaultValue = "job-leases",
+              description = JOB_GROUP)
+          String group) {
+    try (RaftClient client = connect()) {
+      List<JobLeaseHolder> holders = client.admin().jobLeases(group);
+      out.println(isJson ? HolderListing.jobsJson(holders) : HolderListing.jobsTable(holders));
+    }
+  }
+
+  @Command(
+      name = "revoke-job-lease",
+      description = "Ends the lease of a scheduled job. The job MUST NO LONGER RUN.")
+  void revokeJobLease(
+      @Option(
+              names = "--group",
+              paramLabel = "GROUP",
+              defaultValue = "job-leases",
+              description = JOB_GROUP)
+          String group,
+      @Parameters(paramLabel = "JOB") String job,
+      @Parameters(paramLabel = "ID") long id) {
+    call(admin -> admin.revokeJobLease(group, job, id), "revoked");
   }
 
   /** Requests a change that the cluster carries out in the background. */

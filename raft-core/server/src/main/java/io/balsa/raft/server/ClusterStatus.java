@@ -361,7 +361,7 @@ public final class ClusterStatus {
     return rows.size() == 1 ? "" : "\n\n" + table(rows);
   }
 
-  private static String table(List<List<String>> rows) {
+  static String table(List<List<String>> rows) {
     String format =
         IntStream.range(0, rows.get(0).size())
             .mapToObj(column ->

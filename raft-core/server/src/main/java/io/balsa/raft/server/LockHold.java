@@ -31,8 +31,8 @@ public final class LockHold implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes if the hold ends without a {@link #release}: the lease couldn't be renewed, or the
-   * service or the election is closing. Unless this process is paused, that happens before another one can acquire.
+   * Returns a future that completes if the hold ends without a {@link #release}: the lease couldn't be renewed, an administrator has
+   * {@linkplain RaftAdmin#revokeLock revoked} the hold, or the service or the election is closing. Unless this process is paused, that happens before another one can acquire.
    *
    * <p>For the leadership of an {@linkplain ReplicatedLocks#elect election}, it also completes at a release, on the releasing thread
    * and before the role is passed on. So one callback can stop the leader's work, however the role ends.

@@ -10,6 +10,7 @@ import io.balsa.raft.server.admin.ClusterView;
 import io.balsa.raft.server.admin.Finalization;
 import io.balsa.raft.server.admin.FormerDataDeletion;
 import io.balsa.raft.server.admin.GroupRepair;
+import io.balsa.raft.server.admin.Holders;
 import io.balsa.raft.server.admin.Recovery;
 import io.balsa.raft.server.client.ClusterClient;
 import io.balsa.raft.server.metadata.Metadata;
@@ -24,6 +25,7 @@ import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.HoldersWire.Holder;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.time.Instant;
@@ -193,6 +195,45 @@ public final class RaftAdmin {
             Obstacles.inProgress(request.getHostsList() + " haven't finished their snapshots")
                 .withHosts(request.getHostsList())
                 .withGroup(group.getName()));
+  }
+
+  /**
+   * Returns the holders of the locks, permits and leaderships whose names begin with the prefix, ordered by name and token. The
+   * read is linearizable, but tens of thousands of holders need several reads.
+   */
+  public List<LockHolder> locks(String prefix) {
+    return holders(GroupNames.LOCKS, prefix).map(LockHolder::of).toList();
+  }
+
+  /**
+   * Ends the hold with this fencing token by force. It never hits a later holder. Returns once the group has recorded that.
+   *
+   * <p>At its next renewal, the holder learns of it by {@link LockHold#lost}, and keeps its other locks. The next holder then gets a
+   * higher token. If the holder doesn't respond, its lease expires with all its locks, after its TTL or a minute, whichever is shorter.
+   *
+   * @throws RefusedException with {@link Cause#NO_SUCH_HOLDER} if the hold has already ended
+   */
+  public void revokeLock(String name, long token) {
+    AdminCall.run(client, call -> new Holders(client, call, GroupNames.LOCKS).revoke(name, token));
+  }
+
+  /** Returns the {@link JobLeases} of a group, ordered by job. In the Spring Boot starter, the group is {@code job-leases}. */
+  public List<JobLeaseHolder> jobLeases(String group) {
+    return holders(group, "").map(JobLeaseHolder::of).toList();
+  }
+
+  /**
+   * Ends the job lease with this {@linkplain JobLeaseHolder#id id} at once. It never hits a later holder. <b>Make sure that the job
+   * no longer runs</b>, because its holder notices only when it extends or releases the lease.
+   *
+   * @throws RefusedException with {@link Cause#NO_SUCH_HOLDER} if the lease has already ended
+   */
+  public void revokeJobLease(String group, String job, long id) {
+    AdminCall.run(client, call -> new Holders(client, call, group).revoke(job, id));
+  }
+
+  private Stream<Holder> holders(String group, String prefix) {
+    return AdminCall.get(client, call -> new Holders(client, call, group).list(prefix)).stream();
   }
 
   /** Sets the number of voters in each group, from 1 to 9. While there are fewer hosts, each host has a replica. */

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Acquired locks are delivered on a pool of threads that doesn't renew the leases. The futures outlast elections and
  * expired sessions. They fail with a {@link SessionException} if the service is closed, and with an
- * {@link IllegalStateException} if this process has 120,000 holders and waiters, or the cluster about twice as many. To give
+ * {@link IllegalStateException} if this process has 120,000 holders and waiters, or the cluster about 200,000. To give
  * up waiting, cancel the future.
  */
 public final class ReplicatedLocks {
@@ -90,14 +90,17 @@ public final class ReplicatedLocks {
    *     is in use with another number
    */
   public CompletableFuture<LockHold> acquirePermit(String name, int permits) {
-    return deliver(request(name, permits, "", Hold.NO_TIMEOUT), hold -> hold, null);
+    Hold request = client.request(draft(name, permits, ""), ttl, Hold.NO_TIMEOUT);
+    return deliver(request, hold -> hold, null);
   }
 
   /** Like {@link #acquirePermit}, with a timeout like that of {@link #tryAcquire}. */
   public CompletableFuture<Optional<LockHold>> tryAcquirePermit(
       String name, int permits, Duration timeout) {
     Duration limited = timeout.compareTo(Hold.NO_TIMEOUT) < 0 ? timeout : Hold.NO_TIMEOUT;
-    Hold hold = request(name, permits, "", timeout.isNegative() ? Duration.ZERO : limited);
+    Hold hold =
+        client.request(
+            draft(name, permits, ""), ttl, timeout.isNegative() ? Duration.ZERO : limited);
     return deliver(hold, Optional::of, Optional.empty());
   }
 
@@ -133,11 +136,12 @@ public final class ReplicatedLocks {
    *     throws an exception, the leadership is lost
    */
   public LeaderElection elect(String name, String candidate, Consumer<LockHold> onElected) {
+    Request request = draft(name, 1, candidate).build();
     Candidate election =
         new Candidate(
             name,
             client,
-            () -> request(name, 1, candidate, Hold.NO_TIMEOUT),
+            () -> client.request(request.toBuilder(), ttl, Hold.NO_TIMEOUT),
             hold -> onElected.accept(new LockHold(hold)));
     election.campaign();
     return new LeaderElection(election);
@@ -148,7 +152,7 @@ public final class ReplicatedLocks {
     return client.leader(name);
   }
 
-  private Hold request(String name, int permits, String candidate, Duration timeout) {
+  private Request.Builder draft(String name, int permits, String candidate) {
     if (permits < 1) {
       throw new IllegalArgumentException("permits must be at least 1, but was " + permits);
     }
@@ -158,10 +162,6 @@ public final class ReplicatedLocks {
           "a name or candidate has %s characters, but at most %s are allowed"
               .formatted(chars, LockMachine.TEXT_CHARS_MAX));
     }
-
-    return client.request(
-        Request.newBuilder().setName(name).setPermits(permits).setCandidate(candidate),
-        ttl,
-        timeout);
+    return client.newRequest().setName(name).setPermits(permits).setCandidate(candidate);
   }
 }

@@ -65,6 +65,7 @@ final class AdminService {
   private final ReplicaRecoveries recoveries;
   private final DivergedReplicas diverged;
   private final Archives archives;
+  private final HolderService holders;
   private final RaftRuntime.Lane lane;
   private final RaftRuntime.Lane timers;
 
@@ -79,6 +80,7 @@ final class AdminService {
       Replicas replicas,
       ReplicaRepairs repairs,
       Archives archives,
+      HolderService holders,
       RaftRuntime.Lane lane,
       RaftRuntime.Lane timers) {
     this.server = server;
@@ -87,6 +89,7 @@ final class AdminService {
     this.recoveries = new ReplicaRecoveries(server, replicas);
     this.diverged = new DivergedReplicas(server, replicas);
     this.archives = archives;
+    this.holders = holders;
     this.lane = lane;
     this.timers = timers;
   }
@@ -96,6 +99,8 @@ final class AdminService {
     if (request.hasReport()) {
       return report(request.getReport())
           .thenApply(body -> new Outcome.Committed<>(EntryId.ZERO, body));
+    } else if (request.hasListHolders() && isAdministrator) {
+      return holders.list(request.getListHolders());
     }
     return CompletableFuture.completedFuture(request)
         .thenCompose(received -> isAdministrator ? dispatch(received) : refuse(Cause.NOT_PERMITTED))
@@ -188,6 +193,7 @@ final class AdminService {
           onReplica(
               request.getDeleteFormerData(),
               copy -> replicas.files.superseded.delete(copy.getFormerData()));
+      case REVOKE_HOLDER -> holders.revoke(request.getRevokeHolder());
       case FINALIZE_UPGRADE -> finalizeUpgrade(request.getFinalizeUpgrade());
       case REHEARSE_FINALIZATION ->
           change(
@@ -197,7 +203,7 @@ final class AdminService {
           change(
               request,
               (metadata, change) -> raise(metadata, change, request.getFinalizeNewGroups()));
-      case REPORT, RELAY, CONFIRM, REQUEST_NOT_SET -> refuse(Cause.HOST_TOO_OLD);
+      case REPORT, LIST_HOLDERS, RELAY, CONFIRM, REQUEST_NOT_SET -> refuse(Cause.HOST_TOO_OLD);
     };
   }
 

@@ -18,8 +18,7 @@ import io.balsa.raft.server.divergence.DivergenceChecks;
 import io.balsa.raft.server.events.EventBuffer;
 import io.balsa.raft.server.events.EventFeed;
 import io.balsa.raft.server.former.FormerData;
-import io.balsa.raft.server.locks.JobLeaseMachine;
-import io.balsa.raft.server.locks.LockMachine;
+import io.balsa.raft.server.locks.LeaseMachine;
 import io.balsa.raft.server.metadata.MetadataMachine;
 import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.rpc.Failures;
@@ -58,6 +57,7 @@ public final class Host implements AutoCloseable {
   private final Imports imports;
   private final HostAgent agent;
   private final ClientService service;
+  private final HolderService holders;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   private volatile boolean isClosing;
 
@@ -79,7 +79,9 @@ public final class Host implements AutoCloseable {
     health = new ReplicaHealth(context, replicas);
     imports = new Imports(context, replicas, lane, stopped);
     agent = new HostAgent(context, replicas, repairs, health, controller, lane);
-    AdminService admin = new AdminService(context, replicas, repairs, archives, lane, timers);
+    holders = new HolderService(context);
+    AdminService admin =
+        new AdminService(context, replicas, repairs, archives, holders, lane, timers);
     service = new ClientService(context, new Relays(context, admin, dialer), timers);
   }
 
@@ -269,12 +271,9 @@ public final class Host implements AutoCloseable {
         StateMachine<Bytes> machine,
         EventBuffer events,
         DivergenceCheck check) {
-      Predicate<Bytes> isReserved = command -> false;
-      if (machine instanceof LockMachine) {
-        isReserved = LockMachine::isExpiry;
-      } else if (machine instanceof JobLeaseMachine) {
-        isReserved = JobLeaseMachine::isAging;
-      }
+      Predicate<Bytes> isReserved =
+          machine instanceof LeaseMachine leases ? leases::isReserved : command -> false;
+      holders.add(name, check.guardedNode(), machine);
       onOpen.accept(name, check.guardedNode());
       service.add(
           name,

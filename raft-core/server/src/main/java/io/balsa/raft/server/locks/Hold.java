@@ -35,6 +35,9 @@ public final class Hold {
 
   private record Held(LeaseValidity validity) implements State {}
 
+  /** An administrator has taken the lock away, and the holder is about to be told. */
+  private record Revoked() implements State {}
+
   private record Ended() implements State {}
 
   Hold(LockClient client, Request request, Duration ttl, Duration timeout) {
@@ -93,6 +96,14 @@ public final class Hold {
   synchronized void grant(long granted, LeaseValidity validity) {
     if (state instanceof Waiting) {
       state = new Held(validity);
+      token = granted;
+    }
+  }
+
+  /** Makes the hold invalid at once, although {@link #lose} may have to wait for a thread. */
+  synchronized void revoke(long granted) {
+    if (!(state instanceof Ended)) {
+      state = new Revoked();
       token = granted;
     }
   }

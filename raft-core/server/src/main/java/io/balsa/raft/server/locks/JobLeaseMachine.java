@@ -10,11 +10,13 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.wire.HoldersWire.Holder;
 import io.balsa.raft.server.wire.JobLeasesWire.JobCommand;
 import io.balsa.raft.server.wire.JobLeasesWire.JobCommand.Action;
 import io.balsa.raft.server.wire.JobLeasesWire.JobLease;
 import io.balsa.raft.server.wire.JobLeasesWire.JobSnapshot;
 import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.spi.CommandContext;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.StateMachine.CommandRefusedException;
@@ -23,10 +25,18 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The state of {@code JobLeases}; see decision 74. The leader reports the age of a lease when it reaches a limit, and at checkpoints, which outlast restarts. */
-public final class JobLeaseMachine implements RaftNode.Aware, StateMachine<Bytes> {
+public final class JobLeaseMachine implements LeaseMachine, RaftNode.Aware, StateMachine<Bytes> {
+  /*
+   * No replica measures the time during which all are down. A held lease doesn't count it, because its job may still run, and
+   * the time of day can jump. A released lease only spaces the runs, so the time of day ends it too.
+   */
   public static final Bytes GRANTED = Bytes.wrap(new byte[] {1});
   private static final int LEASES_MAX = 10_000;
   private static final long CHECKPOINT_MILLIS_MIN = 1_000;
@@ -37,6 +47,7 @@ public final class JobLeaseMachine implements RaftNode.Aware, StateMachine<Bytes
   private final LeaseTimer<Long> expiry = new LeaseTimer<>(this::report, this::isNewEpoch);
   private volatile long epoch;
   private long lastId;
+  private @Nullable CommandContext context;
 
   /**
    * The id of the barrier: a lease without a job or an end, whose age is the time since the last recovery or restore. Epoch 0 has
@@ -99,13 +110,77 @@ public final class JobLeaseMachine implements RaftNode.Aware, StateMachine<Bytes
     expiry.watch(reported, MILLISECONDS.toNanos(dueAge));
   }
 
-  /** Returns whether a command makes leases older, which no client may do. */
-  public static boolean isAging(Bytes command) {
+  @Override
+  public int version() {
+    return VERSION_WITH_REVOCATIONS;
+  }
+
+  @Override
+  public int requiredVersion(Bytes command) {
+    return actionOf(command) == Action.REVOKE ? VERSION_WITH_REVOCATIONS : 0;
+  }
+
+  @Override
+  public boolean isReserved(Bytes command) {
+    Action action = actionOf(command);
+    return action == Action.AGE || action == Action.REVOKE;
+  }
+
+  private static Action actionOf(Bytes command) {
     try {
-      return parse(command).getAction() == Action.AGE;
+      return LockMachine.decode(JobCommand.parser(), command).getAction();
     } catch (CommandRefusedException e) {
-      return false;
+      return Action.UNRECOGNIZED;
     }
+  }
+
+  @Override
+  public Bytes revocation(String job, long token) {
+    return Protobuf.encode(
+        JobCommand.newBuilder().setAction(Action.REVOKE).setJob(job).setToken(token));
+  }
+
+  @Override
+  public Stream<Holder> holders(Predicate<String> jobs, long nowMillis) {
+    return byJob.values().stream()
+        .filter(lease -> jobs.test(lease.getJob()) && remainingMillis(lease, nowMillis) >= 0)
+        .map(lease ->
+            Holder.newBuilder()
+                .setName(lease.getJob())
+                .setToken(tokenOf(lease))
+                .setHost(OriginText.decode(lease.getHost()))
+                .setPid(lease.getPid())
+                .setThread(OriginText.decode(lease.getThread()))
+                .setAgeMillis(
+                    lease.getAcquiredMillis() == 0
+                        ? lease.getAgeMillis()
+                        : Math.max(0, nowMillis - lease.getAcquiredMillis()))
+                .setIsEnding(lease.getReleased())
+                .setRemainingMillis(remainingMillis(lease, nowMillis))
+                .build());
+  }
+
+  private static long tokenOf(JobLease lease) {
+    return lease.getFirstId() == 0 ? lease.getId() : lease.getFirstId();
+  }
+
+  /** Returns an upper bound for the rest of a lease. It is negative if the time of day has ended the lease. */
+  private static long remainingMillis(JobLease lease, long nowMillis) {
+    long byTimeOfDay = lease.getReleased() ? nowMillis - lease.getStartedMillis() : 0;
+    return lease.getAtMostMillis() - Math.max(lease.getAgeMillis(), byTimeOfDay);
+  }
+
+  @Override
+  public void attach(CommandContext value) {
+    context = value;
+  }
+
+  private boolean hasRevocations() {
+    return Objects.requireNonNull(context).version() >= VERSION_WITH_REVOCATIONS;
+  }
+
+  private long nowMillis() {
+    return Objects.requireNonNull(context).time().toEpochMilli();
   }
 
   @Override
@@ -119,18 +194,22 @@ public final class JobLeaseMachine implements RaftNode.Aware, StateMachine<Bytes
       put(JobLease.newBuilder().setId(barrierId).setAtMostMillis(Long.MAX_VALUE).build());
     }
     Action action = command.getAction();
-    JobLease old = byJob.get(command.getJob());
+    JobLease old = unlessEnded(byJob.get(command.getJob()));
     if (action == Action.AGE) {
       command.getAgesList().forEach(report -> age(report.getId(), report.getAgeMillis()));
     } else if (action == Action.ACQUIRE && old == null && !mayHaveLostHolder(command)) {
-      start(command);
+      start(command, acquired(command));
+    } else if (action == Action.REVOKE) {
+      if (old != null && tokenOf(old) == command.getToken()) {
+        remove(old);
+      }
     } else if (old == null || !old.getHolder().equals(command.getHolder())) {
       return Bytes.EMPTY;
     } else if (action == Action.RELEASE) {
-      put(old.toBuilder().setAtMostMillis(old.getAtLeastMillis()).build());
+      release(old);
     } else if (action == Action.EXTEND && old.getId() > barrierId) {
       remove(old);
-      start(command);
+      start(command, extended(old));
     } else {
       return Bytes.EMPTY;
     }
@@ -146,13 +225,54 @@ public final class JobLeaseMachine implements RaftNode.Aware, StateMachine<Bytes
     return barrier != null && barrier.getAgeMillis() <= command.getAtMostMillis();
   }
 
-  private void start(JobCommand command) {
+  /** Removes a released lease that the time of day has ended, and then returns null. */
+  private @Nullable JobLease unlessEnded(@Nullable JobLease lease) {
+    if (lease != null && remainingMillis(lease, nowMillis()) < 0) {
+      remove(lease);
+      return null;
+    }
+    return lease;
+  }
+
+  private JobLease.Builder acquired(JobCommand command) {
+    return hasRevocations()
+        ? JobLease.newBuilder()
+            .setHost(OriginText.shorten(command.getHost()))
+            .setPid(command.getPid())
+            .setThread(OriginText.shorten(command.getThread()))
+            .setAcquiredMillis(nowMillis())
+        : JobLease.newBuilder();
+  }
+
+  private JobLease.Builder extended(JobLease old) {
+    return hasRevocations()
+        ? old.toBuilder().setFirstId(tokenOf(old)).clearAgeMillis().clearReleased()
+        : JobLease.newBuilder();
+  }
+
+  private void release(JobLease lease) {
+    JobLease.Builder released = lease.toBuilder().setAtMostMillis(lease.getAtLeastMillis());
+    if (hasRevocations()) {
+      released.setReleased(true);
+      if (lease.getStartedMillis() == 0) {
+        released.setStartedMillis(nowMillis() - lease.getAgeMillis());
+      }
+    }
+    put(released.build());
+  }
+
+  private void start(JobCommand command, JobLease.Builder lease) {
     if (byJob.size() >= LEASES_MAX) {
       throw new CommandRefusedException(
           "the group already has " + LEASES_MAX + " job leases; use fewer or shorter ones");
     }
+    if (hasRevocations()) {
+      // Ids keep up with the clock, so that a recovered or new group doesn't repeat one.
+      lastId = Math.max(lastId, Math.min(nowMillis(), LockMachine.CLOCK_MILLIS_MAX) * 1000);
+      lease.setStartedMillis(nowMillis());
+    }
     put(
-        JobLease.newBuilder()
+        lease
             .setId(++lastId)
             .setJob(command.getJob())
             .setHolder(command.getHolder())
@@ -162,7 +282,7 @@ public final class JobLeaseMachine implements RaftNode.Aware, StateMachine<Bytes
   }
 
   private void age(long id, long millis) {
-    JobLease lease = byId.get(id);
+    JobLease lease = unlessEnded(byId.get(id));
     if (lease != null && millis > lease.getAgeMillis()) {
       put(lease.toBuilder().setAgeMillis(millis).build());
     }
@@ -187,9 +307,10 @@ public final class JobLeaseMachine implements RaftNode.Aware, StateMachine<Bytes
     byJob.remove(lease.getJob());
   }
 
-  private static JobCommand parse(Bytes encoded) {
+  private JobCommand parse(Bytes encoded) {
     JobCommand command = LockMachine.decode(JobCommand.parser(), encoded);
-    if (command.getAction() == Action.UNRECOGNIZED) {
+    if (command.getAction() == Action.UNRECOGNIZED
+        || (command.getAction() == Action.REVOKE && !hasRevocations())) {
       throw new CommandRefusedException("the action for a job lease is unknown");
     }
     int chars = Math.max(command.getJob().length(), command.getHolder().length());

@@ -60,9 +60,17 @@ public final class LockClient {
                 .map(Leader::getCandidate));
   }
 
+  /** Begins a request that names the calling thread. */
+  public Request.Builder newRequest() {
+    RaftRuntime.Origin origin = clock.origin();
+    return Request.newBuilder()
+        .setHost(OriginText.encode(origin.host()))
+        .setPid(origin.pid())
+        .setThread(OriginText.encode(origin.thread()));
+  }
+
   /** Asks for a permit. If the timeout passes, {@link Hold#acquired} is cancelled. */
   public Hold request(Request.Builder request, Duration ttl, Duration timeout) {
-
     Hold hold =
         new Hold(this, request.setNumber(lastNumber.incrementAndGet()).build(), ttl, timeout);
     holds.add(hold);

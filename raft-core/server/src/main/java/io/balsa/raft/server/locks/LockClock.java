@@ -24,6 +24,10 @@ final class LockClock {
     return runtime.secureRandom().nextLong();
   }
 
+  RaftRuntime.Origin origin() {
+    return runtime.origin();
+  }
+
   long nanoTime() {
     return runtime.nanoTime();
   }

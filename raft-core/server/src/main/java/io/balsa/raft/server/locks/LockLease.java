@@ -16,11 +16,14 @@ import io.balsa.raft.session.SessionException;
 import io.balsa.raft.session.SessionException.Reason;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +72,9 @@ final class LockLease {
   private final TreeMap<Long, Hold> waiting = new TreeMap<>();
   private final TreeMap<Long, Hold> held = new TreeMap<>();
   private final TreeMap<Long, Hold> releasing = new TreeMap<>();
+
+  /** The numbers of the revoked requests, whose release the group demands before it accepts another update. */
+  private final Set<Long> revoked = new TreeSet<>();
 
   private State state = State.IDLE;
   private LeaseValidity validity;
@@ -179,7 +185,8 @@ final class LockLease {
   }
 
   private Update nextUpdate() {
-    Update.Builder update = header.setSequence(header.getSequence() + 1).clone();
+    Update.Builder update =
+        header.setSequence(header.getSequence() + 1).clone().addAllReleases(revoked);
     var releases = releasing.keySet().iterator();
     while (releases.hasNext() && update.getReleasesCount() < RELEASES_PER_UPDATE_MAX) {
       update.addReleases(releases.next());
@@ -214,10 +221,15 @@ final class LockLease {
   }
 
   private void onResult(Update update, long sentAt, UpdateResult result) {
-    if (result.getOpenedAt() == 0) {
+    if (result.getRevokedCount() > 0) {
+      update.getRequestsList().forEach(request -> repeat(request.getNumber()));
+      giveUp(result.getRevokedList());
+      return;
+    } else if (result.getOpenedAt() == 0) {
       end(null);
       return;
     }
+    revoked.clear();
     state = State.IDLE;
     isOutageLogged = false;
     header.setOpenedAt(result.getOpenedAt());
@@ -238,6 +250,32 @@ final class LockLease {
       grants = subscribeToGrants();
     }
     maybeUpdate();
+  }
+
+  /**
+   * Tells the holders of revoked locks, and releases these when their callbacks have returned. A callback has as long as after
+   * any other loss. If it took longer, the process would lose its other locks.
+   */
+  private void giveUp(List<Grant> revocations) {
+    List<CompletableFuture<Void>> told = new ArrayList<>();
+    for (Grant grant : revocations) {
+      log.warn("an administrator has revoked the hold with the token {}", grant.getToken());
+      revoked.add(grant.getNumber());
+      Hold unseen = stopWaiting(grant.getNumber());
+      Hold hold = unseen == null ? held.get(grant.getNumber()) : unseen;
+      if (hold != null) {
+        held.put(hold.number(), hold);
+        hold.revoke(grant.getToken());
+        told.add(CompletableFuture.runAsync(hold::lose, callbacks));
+      }
+    }
+    var stopped = CompletableFuture.allOf(told.toArray(CompletableFuture<?>[]::new));
+    RaftRuntime.Timer patience = clock.after(trustNanos / 5, () -> stopped.complete(null));
+    var _ =
+        stopped.whenComplete((done, failure) -> {
+          patience.cancel();
+          clock.execute(this::update);
+        });
   }
 
   private void extendValidity(long endNanos) {

@@ -11,10 +11,13 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.server.locks.LockTable.Owner;
 import io.balsa.raft.server.rpc.Protobuf;
+import io.balsa.raft.server.wire.HoldersWire.Holder;
 import io.balsa.raft.server.wire.LocksWire;
+import io.balsa.raft.server.wire.LocksWire.Command.KindCase;
 import io.balsa.raft.server.wire.LocksWire.Leader;
 import io.balsa.raft.server.wire.LocksWire.Lease;
 import io.balsa.raft.server.wire.LocksWire.Request;
+import io.balsa.raft.server.wire.LocksWire.Revoke;
 import io.balsa.raft.server.wire.LocksWire.SnapshotHeader;
 import io.balsa.raft.server.wire.LocksWire.Ticket;
 import io.balsa.raft.server.wire.LocksWire.Update;
@@ -30,18 +33,23 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The state machine of {@code ReplicatedLocks}; see {@code locks.proto} and decision 74. */
-public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
+public final class LockMachine implements LeaseMachine, RaftNode.Aware, StateMachine<Bytes> {
   /*
    * A recovery or a restore starts a new epoch, and loses the last entries of the old one. These may have granted any lock, so
    * the first command of an epoch ends all leases and opens a barrier: a lease without an owner, which outlasts every hold of
    * the old epoch. Nothing is granted until it has expired.
    *
    * The lost entries also had higher tokens. Tokens therefore keep up with the time of the entries, in microseconds, and a
-   * new epoch adds a margin.
+   * new epoch adds a margin. So does a new group, which may replace one that has added it.
+   *
+   * A revocation takes no lock away, because its holder may still rely on it. It refuses the renewals of the holder's lease
+   * until one of them releases the lock. So either the holder gives up this lock, or its whole lease expires.
    */
   public static final Duration TTL_MIN = Duration.ofMillis(100);
   public static final Duration TTL_MAX = Duration.ofDays(1);
@@ -61,7 +69,7 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
    * The latest time from which fencing tokens are derived, in the year 2112. Whatever a clock says, tokens stay below 2^53, so
    * that a double holds them.
    */
-  private static final long CLOCK_MILLIS_MAX = (1L << 52) / 1000;
+  static final long CLOCK_MILLIS_MAX = (1L << 52) / 1000;
 
   /**
    * How far the fencing tokens jump beyond the clock after a recovery, in case the lost entries came from a leader whose clock
@@ -69,11 +77,17 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
    */
   private static final long CLOCK_MARGIN_MICROS = Duration.ofHours(1).toMillis() * 1000;
 
-  /**
-   * How far the fencing tokens jump at least after a recovery. This covers the lost grants if the tokens were already ahead of
-   * the clock.
-   */
+  /** How far the fencing tokens jump at least after a recovery, if the state lacks the time of its last command. */
   private static final long LOST_GRANTS_MAX = 100_000_000;
+
+  /**
+   * Otherwise, they jump by the time since that command plus this, because a microsecond has at most one grant. It is far less
+   * than the wait after a recovery, so that a series of recoveries doesn't carry the tokens beyond the clock's margin.
+   */
+  private static final long LOST_GRANTS_MIN = 10_000_000;
+
+  /** Limits that time, so that a clock which once showed 1970 doesn't use up the tokens. */
+  private static final long LOST_MILLIS_MAX = Duration.ofDays(365).toMillis();
 
   private final long bytesMax;
   private final LeaseTimer<Lease> expiry = new LeaseTimer<>(LockMachine::report, this::isNewEpoch);
@@ -111,6 +125,16 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
   }
 
   @Override
+  public int version() {
+    return VERSION_WITH_REVOCATIONS;
+  }
+
+  @Override
+  public int requiredVersion(Bytes command) {
+    return kindOf(command) == KindCase.REVOKE ? VERSION_WITH_REVOCATIONS : 0;
+  }
+
+  @Override
   public void attach(CommandContext value) {
     context = value;
   }
@@ -119,7 +143,9 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
   public Bytes apply(EntryId id, Bytes encoded) {
     CommandContext current = Objects.requireNonNull(context);
     LocksWire.Command command = decode(LocksWire.Command.parser(), encoded);
-    if (!command.hasExpire() && !isValid(command.getUpdate())) {
+    boolean hasRevocations = current.version() >= VERSION_WITH_REVOCATIONS;
+    boolean isRevocation = hasRevocations && command.hasRevoke();
+    if (!command.hasExpire() && !isRevocation && !isValid(command.getUpdate())) {
       throw new CommandRefusedException("the command wasn't created by ReplicatedLocks");
     }
     boolean isNewEpoch = id.epoch() != epoch;
@@ -132,11 +158,17 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
               + LEASES_MAX
               + " leases, one for each process and TTL; use fewer different TTLs");
     }
-    long micros = Math.min(current.time().toEpochMilli(), CLOCK_MILLIS_MAX) * 1000;
+    long millis = Math.min(current.time().toEpochMilli(), CLOCK_MILLIS_MAX);
     if (isNewEpoch) {
-      startEpoch(id, micros);
+      startEpoch(id, millis);
     }
-    table.lastToken = Math.max(table.lastToken, micros);
+    boolean isNewGroup = hasRevocations && table.lastToken == 0;
+    table.lastToken =
+        Math.max(table.lastToken, millis * 1000 + (isNewGroup ? CLOCK_MARGIN_MICROS : 0));
+    table.lastMillis = hasRevocations ? millis : 0;
+    if (isRevocation) {
+      revoke(command.getRevoke());
+    }
     Bytes result =
         command.hasUpdate()
             ? Protobuf.encode(update(command.getUpdate(), id.index()))
@@ -150,16 +182,59 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
     return result;
   }
 
-  /**
-   * Returns whether a command expires leases. Only the leader may propose that, or a client could cut short the wait after a
-   * recovery.
-   */
-  public static boolean isExpiry(Bytes command) {
+  @Override
+  public boolean isReserved(Bytes command) {
+    KindCase kind = kindOf(command);
+    return kind == KindCase.EXPIRE || kind == KindCase.REVOKE;
+  }
+
+  private static KindCase kindOf(Bytes command) {
     try {
-      return decode(LocksWire.Command.parser(), command).hasExpire();
+      return decode(LocksWire.Command.parser(), command).getKindCase();
     } catch (CommandRefusedException e) {
-      return false;
+      return KindCase.KIND_NOT_SET;
     }
+  }
+
+  @Override
+  public Bytes revocation(String name, long token) {
+    return Protobuf.encode(
+        LocksWire.Command.newBuilder()
+            .setRevoke(Revoke.newBuilder().setName(name).setToken(token)));
+  }
+
+  /** Also shortens the holder's lease to the time for which a holder relies on it, because it may have crashed. */
+  private void revoke(Revoke revoke) {
+    table
+        .revoke(revoke.getName(), revoke.getToken())
+        .ifPresent(owner -> {
+          long ttlNanos = Math.min(owner.lease.getTtlNanos(), TRUST_MAX.toNanos());
+          table.put(owner.lease.toBuilder().setTtlNanos(ttlNanos).build());
+        });
+  }
+
+  @Override
+  public Stream<Holder> holders(Predicate<String> names, long nowMillis) {
+    return table.granted(names).map(ticket -> holderOf(ticket, nowMillis));
+  }
+
+  private Holder holderOf(Ticket ticket, long nowMillis) {
+    Request request = ticket.getRequest();
+    Holder.Builder holder =
+        Holder.newBuilder()
+            .setName(request.getName())
+            .setToken(ticket.getToken())
+            .setHost(OriginText.decode(request.getHost()))
+            .setPid(request.getPid())
+            .setThread(OriginText.decode(request.getThread()))
+            .setIsEnding(ticket.getRevoked())
+            .setPermits(request.getPermits())
+            .setCandidate(request.getCandidate())
+            .setWaiters(table.waiterCount(request.getName()));
+    if (ticket.getGrantedMillis() != 0) {
+      holder.setAgeMillis(Math.max(0, nowMillis - ticket.getGrantedMillis()));
+    }
+    return holder.build();
   }
 
   private static boolean isValid(Update update) {
@@ -173,9 +248,13 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
         && Math.max(request.getName().length(), request.getCandidate().length()) <= TEXT_CHARS_MAX;
   }
 
-  private void startEpoch(EntryId entry, long micros) {
+  private void startEpoch(EntryId entry, long millis) {
+    long lostGrants =
+        table.lastMillis == 0
+            ? LOST_GRANTS_MAX
+            : LOST_GRANTS_MIN + Math.clamp(millis - table.lastMillis, 0, LOST_MILLIS_MAX) * 1000;
     LockTable next = new LockTable(bytesMax, expiry);
-    next.lastToken = Math.max(table.lastToken + LOST_GRANTS_MAX, micros + CLOCK_MARGIN_MICROS);
+    next.lastToken = Math.max(table.lastToken + lostGrants, millis * 1000 + CLOCK_MARGIN_MICROS);
     next.barrier = 0L;
     next.put(
         Lease.newBuilder()
@@ -194,6 +273,8 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
         update.getOpenedAt() != 0 && (known == null || update.getOpenedAt() != openedAt);
     if (hasEnded || (known != null && update.getSequence() <= known.lease.getSequence())) {
       return UpdateResult.newBuilder();
+    } else if (known != null && !update.getReleasesList().containsAll(known.revoked.keySet())) {
+      return UpdateResult.newBuilder().addAllRevoked(known.revoked.values());
     }
     Lease.Builder lease =
         Lease.newBuilder()
@@ -239,6 +320,9 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
 
   private Bytes lastUnseenToken(long lease) {
     Owner owner = table.find(lease);
+    if (owner != null && !owner.revoked.isEmpty()) {
+      return Bytes.ofLong(Long.MAX_VALUE); // The process then sends an update, as for a grant.
+    }
     return Bytes.ofLong(owner == null || owner.unseen.isEmpty() ? 0 : owner.unseen.lastKey());
   }
 
@@ -255,6 +339,7 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
             .setEpoch(epoch)
             .setLastToken(table.lastToken)
             .setLastPosition(table.lastPosition)
+            .setLastMillis(table.lastMillis)
             .setLeases(leases.size())
             .setTickets(tickets.size());
     if (table.barrier != null) {
@@ -275,6 +360,7 @@ public final class LockMachine implements RaftNode.Aware, StateMachine<Bytes> {
     LockTable restored = new LockTable(bytesMax, expiry);
     restored.lastToken = header.getLastToken();
     restored.lastPosition = header.getLastPosition();
+    restored.lastMillis = header.getLastMillis();
     restored.barrier = header.hasBarrier() ? header.getBarrier() : null;
     for (int i = 0; i < header.getLeases(); i++) {
       restored.put(read(Lease.parser(), snapshot));

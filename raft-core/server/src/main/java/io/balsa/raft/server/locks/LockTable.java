@@ -15,6 +15,8 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +32,7 @@ final class LockTable {
   private final Map<Long, Owner> owners = new TreeMap<>();
   private final Map<String, Queue> queues = new HashMap<>();
 
-  /** The leases with new grants since {@link #takeWoken}. Not part of the replicated state. */
+  /** The leases with new grants or revocations since {@link #takeWoken}. Not part of the replicated state. */
   private final SortedSet<Long> woken = new TreeSet<>();
 
   private long bytes;
@@ -39,6 +41,9 @@ final class LockTable {
   long lastToken;
 
   long lastPosition;
+
+  /** The time of the latest command; 0 until the group's version records times. */
+  long lastMillis;
 
   /** The id of the lease that blocks all grants after a recovery or restore, until it expires; otherwise null. */
   @Nullable Long barrier;
@@ -52,6 +57,9 @@ final class LockTable {
 
     /** The grants that the process may not have received, by token. */
     final TreeMap<Long, Grant> unseen = new TreeMap<>();
+
+    /** The grants that the process must release before its lease is renewed again, by the numbers of their requests. */
+    final TreeMap<Long, Grant> revoked = new TreeMap<>();
   }
 
   private static final class Queue {
@@ -138,6 +146,19 @@ final class LockTable {
     }
   }
 
+  /** Marks a granted ticket as revoked, and returns its owner; empty if the name lacks this token, or it was revoked before. */
+  Optional<Owner> revoke(String name, long token) {
+    Optional<Ticket> held =
+        granted(name::equals)
+            .filter(ticket -> ticket.getToken() == token && !ticket.getRevoked())
+            .findAny();
+    held.ifPresent(ticket -> {
+      remove(ticket);
+      add(ticket.toBuilder().setRevoked(true).build());
+    });
+    return held.map(this::ownerOf);
+  }
+
   /** Gives the free permits of a name to its first waiters. */
   private void grant(String name) {
     Queue queue = queues.get(name);
@@ -147,7 +168,7 @@ final class LockTable {
         && !queue.waiters.isEmpty()) {
       Ticket first = queue.waiters.firstEntry().getValue();
       queue.waiters.remove(first.getPosition());
-      add(first.toBuilder().setToken(++lastToken).build());
+      add(first.toBuilder().setToken(++lastToken).setGrantedMillis(lastMillis).build());
     }
   }
 
@@ -167,9 +188,12 @@ final class LockTable {
     }
     queue.holders++;
     queue.candidate = request.getCandidate();
-    if (token > owner.lease.getSeenToken()) {
-      owner.unseen.put(
-          token, Grant.newBuilder().setNumber(request.getNumber()).setToken(token).build());
+    Grant grant = Grant.newBuilder().setNumber(request.getNumber()).setToken(token).build();
+    if (ticket.getRevoked()) {
+      owner.revoked.put(request.getNumber(), grant);
+      woken.add(ticket.getLease());
+    } else if (token > owner.lease.getSeenToken()) {
+      owner.unseen.put(token, grant);
       woken.add(ticket.getLease());
     }
   }
@@ -178,6 +202,7 @@ final class LockTable {
     Request request = ticket.getRequest();
     ownerOf(ticket).tickets.remove(request.getNumber());
     ownerOf(ticket).unseen.remove(ticket.getToken());
+    ownerOf(ticket).revoked.remove(request.getNumber());
     bytes -= bytesOf(request);
     Queue queue = Objects.requireNonNull(queues.get(request.getName()));
     if (queue.waiters.remove(ticket.getPosition()) == null) {
@@ -200,6 +225,17 @@ final class LockTable {
     return Optional.ofNullable(queues.get(name))
         .filter(queue -> queue.holders > 0)
         .map(queue -> queue.candidate);
+  }
+
+  /** Returns the granted tickets of the selected names. Visits all tickets. */
+  Stream<Ticket> granted(Predicate<String> names) {
+    return owners.values().stream()
+        .flatMap(owner -> owner.tickets.values().stream())
+        .filter(ticket -> ticket.getToken() != 0 && names.test(ticket.getRequest().getName()));
+  }
+
+  int waiterCount(String name) {
+    return Objects.requireNonNull(queues.get(name)).waiters.size();
   }
 
   Collection<Long> takeWoken() {

@@ -158,6 +158,9 @@ public enum Cause {
   NO_SUCH_HOST("{host} isn't a host of the cluster"),
   NO_SUCH_FORMER_DATA("{host} has no former data named {detail}"),
   NO_SUCH_GROUP("there is no group {group}"),
+  /** The hold has ended, or the name or the number is wrong. */
+  NO_SUCH_HOLDER("{detail} doesn't hold this name in {group}. List the holders again"),
+  REVOCATION_UNFINALIZED("{group} can't revoke a hold before finalizeUpgrade: {detail}"),
   GROUP_EXISTS("the group {group} exists, {detail}"),
   NO_MACHINE("{host} has no state machine for {group}; see RaftServer.Builder.group"),
   NO_SUCCESSOR(

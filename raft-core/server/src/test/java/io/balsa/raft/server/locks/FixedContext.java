@@ -8,8 +8,8 @@ import java.util.List;
 /** The context of one command, for tests that call a state machine directly. It records the keys of the events. */
 record FixedContext(Instant time, int version, long session, List<Bytes> keys)
     implements CommandContext {
-  FixedContext(long timeMillis, List<Bytes> keys) {
-    this(Instant.ofEpochMilli(timeMillis), 0, 0, keys);
+  FixedContext(long timeMillis, int version, List<Bytes> keys) {
+    this(Instant.ofEpochMilli(timeMillis), version, 0, keys);
   }
 
   @Override

@@ -23,11 +23,12 @@ import org.junit.jupiter.api.Test;
 final class JobLeaseMachineTest {
   private JobLeaseMachine machine = new JobLeaseMachine();
   private long term = 1;
-  private long timeMillis;
+  private long timeMillis = 1_900_000_000_000L;
+  private int version = 1;
   private String job = "job";
 
   private boolean apply(JobCommand.Builder command) {
-    machine.attach(new FixedContext(timeMillis, List.of()));
+    machine.attach(new FixedContext(timeMillis, version, List.of()));
     return machine
         .apply(new EntryId(term, 1), Protobuf.encode(command))
         .equals(JobLeaseMachine.GRANTED);
@@ -80,12 +81,80 @@ final class JobLeaseMachineTest {
   }
 
   @Test
-  void wallClockEndsNoLease() {
+  void wallClockEndsNoHeldLease() {
     assertThat(send(ACQUIRE, "a")).isTrue();
     timeMillis += Duration.ofDays(365).toMillis();
     assertThat(send(ACQUIRE, "b")).isFalse();
     pass(100);
     assertThat(send(ACQUIRE, "b")).isTrue();
+  }
+
+  @Test
+  void releasedLeaseEndsByTheWallClock() throws IOException {
+    assertThat(send(ACQUIRE, "a")).isTrue();
+    timeMillis += 5;
+    assertThat(send(RELEASE, "a")).isTrue();
+    restart();
+    timeMillis += 15;
+    assertThat(send(ACQUIRE, "b")).isFalse();
+    timeMillis++;
+    assertThat(machine.holders(name -> true, timeMillis)).isEmpty();
+    assertThat(send(ACQUIRE, "b")).isTrue();
+  }
+
+  @Test
+  void releasedLeaseThatIsExtendedIsHeldAgain() {
+    assertThat(send(ACQUIRE, "a") && send(RELEASE, "a") && send(EXTEND, "a")).isTrue();
+    timeMillis += 1000;
+    assertThat(send(ACQUIRE, "b")).isFalse();
+  }
+
+  @Test
+  void versionZeroNeitherRevokesNorUsesTheWallClock() {
+    version = 0;
+    assertThat(send(ACQUIRE, "a") && send(EXTEND, "a") && send(RELEASE, "a")).isTrue();
+    timeMillis += 1000;
+    assertThat(send(ACQUIRE, "b")).isFalse();
+    assertThat(machine.leases().getFirst().getAllFields().keySet())
+        .allMatch(field -> field.getNumber() <= 8);
+    assertThatThrownBy(() -> revoke(2)).hasMessageContaining("unknown");
+  }
+
+  @Test
+  void leaseFromBeforeTheFinalizationKeepsItsMinimum() {
+    version = 0;
+    assertThat(send(ACQUIRE, "a")).isTrue();
+    pass(5);
+    version = 1;
+    assertThat(send(RELEASE, "a")).isTrue();
+    timeMillis += 15;
+    assertThat(send(ACQUIRE, "b")).isFalse();
+    timeMillis++;
+    assertThat(send(ACQUIRE, "b")).isTrue();
+  }
+
+  private void revoke(long id) {
+    apply(LockMachine.decode(JobCommand.parser(), machine.revocation(job, id)).toBuilder());
+  }
+
+  @Test
+  void revocationFollowsExtensionsButSparesLaterLeases() {
+    assertThat(send(ACQUIRE, "a")).isTrue();
+    long id = machine.holders(name -> true, timeMillis).findAny().orElseThrow().getToken();
+    assertThat(send(EXTEND, "a")).isTrue();
+    assertThat(send(EXTEND, "a")).isTrue();
+    revoke(id);
+    assertThat(send(EXTEND, "a")).isFalse();
+
+    assertThat(send(ACQUIRE, "a")).isTrue();
+    revoke(id);
+    assertThat(send(ACQUIRE, "b")).isFalse();
+
+    machine = new JobLeaseMachine();
+    timeMillis++;
+    assertThat(send(ACQUIRE, "a")).isTrue();
+    revoke(id);
+    assertThat(send(ACQUIRE, "b")).as("in a new group").isFalse();
   }
 
   @Test

@@ -27,6 +27,8 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class LockMachineTest {
   private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
@@ -34,12 +36,13 @@ final class LockMachineTest {
   private LockMachine machine = new LockMachine(LockMachine.BYTES_MAX);
   private long term = 1;
   private long index;
+  private int version = 1;
   private final List<Bytes> woken = new ArrayList<>();
   private long timeMillis = 1_900_000_000_000L;
 
   private Bytes apply(LocksWire.Command.Builder command) {
     Bytes encoded = Protobuf.encode(command);
-    machine.attach(new FixedContext(timeMillis, woken));
+    machine.attach(new FixedContext(timeMillis, version, woken));
     return machine.apply(new EntryId(term, ++index), encoded);
   }
 
@@ -156,8 +159,12 @@ final class LockMachineTest {
    * After a recovery, fencing tokens must exceed those in the lost entries. The entries' time stands still here, as it does while
    * the surviving entries are ahead of the new leader's clock.
    */
-  @Test
-  void tokensRiseInANewEpochAlthoughTheLostLeadersClockWasAhead() throws IOException {
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void tokensRiseInANewEpochAlthoughTheLostLeadersClockWasAhead(int finalized) throws IOException {
+    version = finalized;
+    apply(update(1));
+    timeMillis += HOUR_MILLIS;
     for (long lostMillis :
         List.of(HOUR_MILLIS - 1, 0L)) { // The second time, tokens are ahead of all clocks.
       byte[] backup = capture();
@@ -173,6 +180,100 @@ final class LockMachineTest {
       expire(barrier);
       assertThat(apply(update(2)).getGrants(0).getToken()).isGreaterThan(lost.getToken());
     }
+  }
+
+  /** Begins an epoch, and returns its first token. */
+  private long firstTokenAfterRecovery() {
+    term += EntryId.TERMS_PER_EPOCH;
+    expire(List.of());
+    timeMillis += LockMachine.TRUST_MAX.toMillis();
+    expire(machine.leases());
+    return apply(request(1, "x")).getGrants(0).getToken();
+  }
+
+  @Test
+  void tokensRiseIfABackupWithTokensFromTheFutureIsRestoredTwice() throws IOException {
+    timeMillis += 1000 * HOUR_MILLIS;
+    apply(update(1));
+    timeMillis -= 1000 * HOUR_MILLIS;
+    apply(update(1));
+    byte[] backup = capture();
+
+    long first = firstTokenAfterRecovery();
+    restore(backup);
+    assertThat(firstTokenAfterRecovery()).isGreaterThan(first);
+  }
+
+  @Test
+  void tokensRiseIfAnOldBackupFollowsQuickRecoveries() throws IOException {
+    apply(update(1));
+    byte[] backup = capture();
+    for (int i = 0; i < 2; i++) {
+      term += EntryId.TERMS_PER_EPOCH;
+      expire(List.of());
+    }
+
+    long first = firstTokenAfterRecovery();
+    restore(backup);
+    assertThat(firstTokenAfterRecovery()).isGreaterThan(first);
+  }
+
+  @Test
+  void tokensRiseIfANewGroupFollowsARecovery() {
+    long first = firstTokenAfterRecovery();
+    machine = new LockMachine(LockMachine.BYTES_MAX);
+    term = 1;
+    assertThat(apply(request(1, "x")).getGrants(0).getToken()).isGreaterThan(first);
+  }
+
+  private void revoke(String name, long token) {
+    var _ =
+        apply(
+            LockMachine.decode(LocksWire.Command.parser(), machine.revocation(name, token))
+                .toBuilder());
+  }
+
+  @Test
+  void revokedLockPassesOnOnlyWithItsRelease() throws IOException {
+    Grant held = apply(request(1, "x")).getGrants(0);
+    apply(request(2, "x"));
+    revoke("x", held.getToken());
+    assertThat(woken).containsExactly(Bytes.ofLong(1));
+    restore(capture());
+    List<Lease> leases = machine.leases();
+
+    UpdateResult renewal = apply(update(1));
+    assertThat(renewal.getRevokedList()).containsExactly(held);
+    assertThat(renewal.getOpenedAt()).as("ends the lease for an older client").isZero();
+    assertThat(machine.leases()).as("not renewed").isEqualTo(leases);
+    assertThat(apply(update(2)).getGrantsList()).isEmpty();
+
+    assertThat(apply(update(1).addReleases(held.getNumber())).getOpenedAt()).isPositive();
+    assertThat(apply(update(2)).getGrants(0).getToken()).isGreaterThan(held.getToken());
+  }
+
+  @Test
+  void delayedRevocationSparesTheNextHolder() {
+    Grant first = apply(request(1, "x")).getGrants(0);
+    Grant second = apply(request(1, "x").addReleases(first.getNumber())).getGrants(0);
+    revoke("x", first.getToken());
+    revoke("y", second.getToken());
+    revoke("x", 0);
+    assertThat(apply(update(1)).getRevokedList()).isEmpty();
+  }
+
+  @Test
+  void versionZeroNeitherRevokesNorRecordsTimes() throws IOException {
+    version = 0;
+    long token = apply(request(1, "x")).getGrants(0).getToken();
+    assertThat(token).isEqualTo(timeMillis * 1000 + 1);
+    assertThat(machine.requiredVersion(machine.revocation("x", token))).isEqualTo(1);
+    assertThatThrownBy(() -> revoke("x", token)).isInstanceOf(CommandRefusedException.class);
+    assertThat(machine.holders(name -> true, timeMillis))
+        .singleElement()
+        .matches(holder -> !holder.hasAgeMillis());
+    var header = LocksWire.SnapshotHeader.parseDelimitedFrom(new ByteArrayInputStream(capture()));
+    assertThat(header.getLastMillis()).isZero();
   }
 
   @Test

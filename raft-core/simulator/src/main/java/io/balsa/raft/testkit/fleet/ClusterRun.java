@@ -103,6 +103,7 @@ final class ClusterRun {
     List<String> live = settle(main);
     boolean hasLocks = live.contains("balsa.locks") && usesLocks;
     if (hasLocks) {
+      locks.revokeOnce();
       locks.useOnceMore();
     }
     var _ = settle(fleet.sites.get(1));

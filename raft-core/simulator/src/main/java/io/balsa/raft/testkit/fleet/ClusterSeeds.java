@@ -40,6 +40,7 @@ public final class ClusterSeeds extends WorldRunner {
         "LOCK_ACQUIRED_AFTER_LOST_GRANT",
         "LOCK_ACQUIRED_AFTER_RECOVERY",
         "LOCK_LOST",
+        "LOCK_REVOKED",
         "MINORITY_OF_DISKS_LOST",
         "MOVE_DECLARED",
         "NEW_COMMAND_APPLIED",

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
-/** The clients and servers of a site that compete for one lock or semaphore, give up waiting, and release it. */
+/** The clients and servers of a site that compete for one lock or semaphore, give up waiting, and release or revoke it. */
 final class LockUsers {
   private static final int WAITERS_MAX = 4;
   private static final Duration PATIENCE = Duration.ofSeconds(100);
@@ -35,6 +35,7 @@ final class LockUsers {
 
   private final List<SimProcess> waiters = new ArrayList<>();
   private int unreportedLosses;
+  private boolean isRevoking;
 
   LockUsers(Fleet fleet, Site site, List<Client> clients) {
     this.fleet = fleet;
@@ -49,6 +50,8 @@ final class LockUsers {
     waiters.removeIf(process -> !process.isAlive());
     if (waiters.size() == WAITERS_MAX) {
       return;
+    } else if (!holds.isEmpty() && !isRevoking && fleet.oneIn(3)) {
+      revokeSome();
     }
     Duration timeout = holdsLong ? ttl : Duration.ofNanos(fleet.someNanos());
     Host host = fleet.pick(site.hosts);
@@ -59,6 +62,17 @@ final class LockUsers {
     } else {
       var _ = acquire(client.raft, client.process, timeout, holdNanos);
     }
+  }
+
+  /** Revokes the latest token or an outdated one, in the background. */
+  private void revokeSome() {
+    Client client = fleet.pick(clients);
+    long token = fleet.oneIn(4) ? holds.firstKey() : holds.lastKey();
+    isRevoking = true;
+    client.process.spawn(() -> {
+      client.attempt("revoke " + token, admin -> admin.revokeLock("lock", token));
+      isRevoking = false;
+    });
   }
 
   /** Tries to acquire the lock, and holds it for {@code holdNanos}. The future tells whether the lock was granted. */
@@ -136,6 +150,48 @@ final class LockUsers {
         2 * ttl.toNanos(),
         "LossIsReported",
         () -> "a holder doesn't learn that it has lost the lock");
+  }
+
+  /**
+   * Revokes a hold that its client never releases, while a rival waits. The rival must get the lock after the holder has given up,
+   * and the holder must keep another lock. Blocks.
+   */
+  void revokeOnce() {
+    Client holder = clients.get(0);
+    Client operator = clients.get(clients.size() - 1);
+    LockHold stuck = hold(holder, "stuck");
+    LockHold other = hold(holder, "other");
+    var next = request(operator, "stuck");
+    var wasToldFirst = next.thenApply(hold -> !stuck.isValid() && stuck.lost().isDone());
+    long token = stuck.token();
+    if (operator.attempt("revoke " + token, admin -> admin.revokeLock("stuck", token)).isEmpty()
+        && !site.damage.maySplit) {
+      fleet.await(next::isDone, ttl.toNanos(), "Revokes", () -> "a revoked lock stays taken");
+      fleet.check(wasToldFirst.join(), "OneHolder", () -> "a revoked holder isn't told first");
+      operator.attempt("revoke again", admin -> admin.revokeLock("stuck", token));
+      fleet.world.sleep(ttl.toNanos() / 2);
+      fleet.check(
+          other.isValid() && next.join().isValid() && next.join().token() > token,
+          "Revokes",
+          () -> "a revocation has hit another hold");
+      fleet.world.reached("LOCK_REVOKED");
+    }
+    holder.process.spawn(() -> List.of(stuck, other).forEach(LockHold::close));
+    var _ = next.thenAccept(LockHold::close);
+  }
+
+  private LockHold hold(Client client, String name) {
+    var hold = request(client, name);
+    fleet.await(
+        hold::isDone, PATIENCE.toNanos(), "Serves", () -> client.process + " doesn't get " + name);
+    return hold.join();
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // thenCompose awaits the inner future
+  private CompletableFuture<LockHold> request(Client client, String name) {
+    return CompletableFuture.supplyAsync(
+            () -> client.raft.locks().withTtl(ttl).acquire(name), client.process::spawn)
+        .thenCompose(Function.identity());
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.balsa.raft.testkit.server;
 
 import static java.time.Duration.ZERO;
+import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,9 +13,14 @@ import io.balsa.raft.server.JobLeases;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.server.wire.JobLeasesWire.JobCommand;
 import io.balsa.raft.server.wire.JobLeasesWire.JobLease;
+import io.balsa.raft.spi.Transport.Dialer;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Tests job leases in virtual time. Each lease here lasts at most 20 seconds. */
@@ -96,6 +102,70 @@ final class JobLeasesTest {
       runtime.advance(ofSeconds(6));
       cluster.start("a", JobLeasesTest::declare);
     }
+    assertThat(acquire("job", "next")).isTrue();
+  }
+
+  @Test
+  void downtimeEndsOnlyAReleasedLease() {
+    cluster.install(JobLeasesTest::declare, "a");
+    for (String job : List.of("finished", "running")) {
+      assertThat(runtime.join(on("a").acquire(job, "first", AT_MOST, AT_MOST))).isTrue();
+    }
+    assertThat(runtime.join(on("a").release("finished", "first"))).isTrue();
+    cluster.stop("a");
+    runtime.advance(ofSeconds(25));
+    cluster.start("a", JobLeasesTest::declare);
+
+    assertThat(acquire("finished", "next")).isTrue();
+    assertThat(acquire("running", "next")).isFalse();
+  }
+
+  /** Returns the leases of a client whose requests and responses can get lost. */
+  private JobLeases unreliable(BooleanSupplier losesRequests, BooleanSupplier losesResponses) {
+    Dialer dialer =
+        (host, request, timeout) ->
+            cluster
+                .network
+                .dialer()
+                .request(losesRequests.getAsBoolean() ? "" : host, request, timeout)
+                .thenCompose(response ->
+                    losesResponses.getAsBoolean()
+                        ? CompletableFuture.failedFuture(new IOException("lost by the test"))
+                        : CompletableFuture.completedFuture(response));
+    return JobLeases.of(cluster.connect("a", dialer).group("jobs"));
+  }
+
+  @Test
+  void acquisitionWhoseResultIsLostLeavesTheJobFree() {
+    cluster.install(JobLeasesTest::declare, "a");
+    AtomicBoolean isDeaf = new AtomicBoolean();
+    JobLeases leases = unreliable(() -> false, isDeaf::get);
+    assertThat(runtime.join(leases.acquire("other", "first", AT_MOST, ZERO))).isTrue();
+    isDeaf.set(true);
+    var acquired = leases.acquire("job", "deaf", ofHours(23), ofHours(1));
+    runtime.advance(ofSeconds(1));
+    assertThat(acquire("job", "early")).isFalse();
+    runtime.advance(ofSeconds(40));
+    assertThat(acquired).isCompletedExceptionally();
+
+    isDeaf.set(false);
+    runtime.advance(ofSeconds(10));
+    assertThat(acquire("job", "next")).isTrue();
+  }
+
+  @Test
+  void releaseOutlastsAnOutageOfItsClient() {
+    cluster.install(JobLeasesTest::declare, "a");
+    AtomicBoolean isCut = new AtomicBoolean();
+    JobLeases leases = unreliable(isCut::get, () -> false);
+    assertThat(runtime.join(leases.acquire("job", "first", ofHours(23), ZERO))).isTrue();
+    isCut.set(true);
+    var released = leases.release("job", "first");
+    runtime.advance(ofSeconds(150));
+    assertThat(released).isCompletedExceptionally();
+
+    isCut.set(false);
+    runtime.advance(ofSeconds(10));
     assertThat(acquire("job", "next")).isTrue();
   }
 

@@ -359,6 +359,7 @@ final class Servers {
             .snapshotStore(snapshots)
             .start()) {
       Counter counter = new Counter();
+      counter.version = 1; // The copy may be one of the locks.
       RaftNode<?> node =
           alone.openGroup(
               group, SessionStateMachine.of(counter, ResultCodec.BYTES), Membership.NONE);
