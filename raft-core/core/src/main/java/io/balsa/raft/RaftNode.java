@@ -475,6 +475,21 @@ public final class RaftNode<R> implements AutoCloseable {
   }
 
   /**
+   * Keeps the entries after this index in the log, up to half of {@link RaftConfig.Builder#logBytesMax} and up to {@link
+   * RaftConfig.Builder#logEntriesMax}. Replaces the former index; {@link Long#MAX_VALUE} holds no entry. Thread-safe.
+   */
+  @Internal
+  public void holdLogAfter(long index) {
+    driver.holdLogAfter(index);
+  }
+
+  /** Returns the index of the last applied command, or of a later state that this node has loaded. Also works after the node has stopped. */
+  @Internal
+  public long lastCommandIndex() {
+    return driver.lastCommandIndex();
+  }
+
+  /**
    * Replaces {@link RaftConfig.Builder#logBytesMax} for this node until it stops, for example while its disk is nearly full. If the limit
    * is lower than before, the node takes a snapshot and shortens its log in the background. Thread-safe.
    *

@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Uploads a group's snapshots and committed entries while its node leads. Start one on each node. Thread-safe.
  *
- * <p>The archiver never delays the group or the compaction of its log. If the log has lost entries that the archive
- * lacks, the archive continues with a new snapshot; {@code RaftConfig.keepBytes} makes that rare.
+ * <p>The archiver never delays the group. If the log has lost entries that the archive lacks, the archive continues with a
+ * new snapshot after a gap. A {@code RaftServer} keeps such entries as long as its disk allows.
  * Failures are logged, shown by {@link #status}, and retried.
  *
  * <p>About once a minute, the leader proves that the archive can be restored, and the other nodes check that they see this
@@ -84,6 +84,9 @@ public final class Archiver implements AutoCloseable {
   /** The key in {@link #errors} of a failure that only an operator can resolve, or null. */
   private @Nullable String refusal;
 
+  private long archivedIndex;
+  private Optional<Gap> gap = Optional.empty();
+
   private boolean hasDiverged;
   private long uploadedBytes;
   private long failures;
@@ -112,6 +115,10 @@ public final class Archiver implements AutoCloseable {
    */
   @Internal
   public record Target(Timeline timeline, Mode mode, Optional<Writer.Registry> registry) {}
+
+  /** The entries between two points, which the log has lost before they were uploaded. */
+  @Internal
+  public record Gap(LogPoint after, LogPoint before) {}
 
   /**
    * The state of an archiver.
@@ -189,6 +196,21 @@ public final class Archiver implements AutoCloseable {
   @Internal
   public void requireSnapshotFrom(LongSupplier index) {
     snapshotIndexMin = index;
+  }
+
+  /**
+   * Returns the entry through which the archive needs no more uploads, as far as this node knows. A follower learns that every 20
+   * upload intervals.
+   */
+  @Internal
+  public synchronized long archivedIndex() {
+    return archivedIndex;
+  }
+
+  /** Returns the latest gap that this archiver has left. */
+  @Internal
+  public synchronized Optional<Gap> gap() {
+    return gap;
   }
 
   public synchronized Status status() {
@@ -270,6 +292,9 @@ public final class Archiver implements AutoCloseable {
       provenNanos = nanos;
       proofMillis = OptionalLong.empty();
       isReached = false;
+    }
+    if (timeline.isPresent() && !known.equals(timeline)) {
+      archivedIndex = 0;
     }
     if (!known.equals(timeline) || !wanted.equals(timeline.filter(any -> isResponsible))) {
       known = timeline;
@@ -382,6 +407,16 @@ public final class Archiver implements AutoCloseable {
     }
   }
 
+  synchronized void onArchived(Timeline timeline, long index) {
+    if (known.equals(Optional.of(timeline))) {
+      archivedIndex = Math.max(archivedIndex, index);
+    }
+  }
+
+  synchronized void onGap(Gap latest) {
+    gap = Optional.of(latest);
+  }
+
   synchronized void onProven(long millis) {
     provenNanos = node.runtime().nanoTime();
     proofMillis = OptionalLong.of(millis);
@@ -430,6 +465,7 @@ public final class Archiver implements AutoCloseable {
   synchronized void onRestorable(UploadSession from, LogPoint point) {
     if (!from.isStopped()) {
       restorable = point;
+      onArchived(from.timeline, point.index());
       isReached = true;
       supervise();
     }

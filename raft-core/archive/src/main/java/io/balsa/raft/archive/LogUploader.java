@@ -132,12 +132,39 @@ final class LogUploader {
   }
 
   private State onOldest(Position base, List<Entry> oldest) {
+    LogPoint end = uploads.end().point();
+    if (end.index() > 0) {
+      reportGap(end, oldest.isEmpty() ? skipLimit.index() : base.index(), skipLimit.point());
+    }
     if (oldest.isEmpty() || uploads.end().index() == 0) {
       uploads.skipTo(oldest.isEmpty() ? skipLimit : Position.of(oldest.get(0)));
     } else { // An archived object may end just before this entry.
       uploads.add(new ObjectCodec.SegmentBody(base, oldest.subList(0, 1), Bytes.EMPTY));
     }
     return State.POLLING;
+  }
+
+  /**
+   * Reports the skipped entries as a gap, unless another leader has uploaded them.
+   *
+   * @param applied the earliest state that the snapshot after the gap can have
+   */
+  private void reportGap(LogPoint end, long lastSkipped, LogPoint applied) {
+    var reach =
+        session.blocking(() -> {
+          Runs runs = new Runs();
+          session.reader.forEachSegment(end.index(), runs::add);
+          return runs.reach(end);
+        });
+    session.then(
+        "look for a gap",
+        reach,
+        last -> {
+          if (last.index() < lastSkipped) {
+            session.archiver.onGap(new Archiver.Gap(last, applied));
+          }
+        },
+        () -> reportGap(end, lastSkipped, applied));
   }
 
   private State poll() {

@@ -47,19 +47,23 @@ final class ProofWatch {
       run(
           READ,
           timeline,
-          () -> readProof(followed.get()),
-          millis -> millis.ifPresent(found -> archiver.onProofSeen(timeline, found)));
+          () -> readHead(followed.get()),
+          head ->
+              head.ifPresent(found -> {
+                archiver.onProofSeen(timeline, found.provenMillis());
+                archiver.onArchived(timeline, found.end().index());
+              }));
     }
   }
 
-  private Optional<Long> readProof(Archiver.Target target) throws IOException {
+  private Optional<TimelineHead> readHead(Archiver.Target target) throws IOException {
     TimelineReader reader = archiver.archive.read(target.timeline().id());
     Optional<TimelineHead> head = reader.intactHead();
     List<Writer> writers = target.registry().map(Writer.Registry::writers).orElse(List.of());
     if (head.isEmpty() && !writers.isEmpty()) {
       UploadSession.requireLocation(reader, writers.get(0));
     }
-    return head.map(TimelineHead::provenMillis);
+    return head;
   }
 
   /**

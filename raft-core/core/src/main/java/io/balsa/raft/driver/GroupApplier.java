@@ -92,6 +92,9 @@ final class GroupApplier<R> {
   /** The last applied entry of any kind. Written by the apply thread. */
   private volatile EntryId applied;
 
+  /** The last applied command, or a later entry whose state this node has loaded. */
+  private volatile long lastCommandIndex;
+
   /** The latest membership at or before {@code applied}. Accessed only on the apply thread. */
   private MembershipEntry membership;
 
@@ -161,6 +164,7 @@ final class GroupApplier<R> {
     this.metrics = context.metrics();
     this.compaction = compaction;
     this.applied = start.last();
+    this.lastCommandIndex = start.last().index();
     this.membership = start.membership();
     this.timeMillis = start.timeMillis();
     this.lineage = Lineage.decode(start.lineage());
@@ -222,6 +226,11 @@ final class GroupApplier<R> {
       Invariant.check(!stopped, "%s has stopped", group);
       return new Captured(meta(), forWitness ? sink -> {} : stateMachine.capture());
     });
+  }
+
+  /** Thread-safe. */
+  long lastCommandIndex() {
+    return lastCommandIndex;
   }
 
   LogCompaction compaction() {
@@ -456,6 +465,9 @@ final class GroupApplier<R> {
       }
     }
     timeMillis = batch.get(batch.size() - 1).timeMillis();
+    if (!commands.isEmpty()) {
+      lastCommandIndex = commands.getLast().index();
+    }
     applied = through;
     logReader.onAdvanced();
     proposals.onApplied(batch, results);
@@ -518,6 +530,7 @@ final class GroupApplier<R> {
     timeMillis = meta.timeMillis();
     lineage = Lineage.decode(meta.lineage());
     compaction.onInstalled(meta.index());
+    lastCommandIndex = meta.index();
     install.onRestored().run();
     proposals.onSnapshotInstalled(meta.index());
     changes.onSnapshotInstalled(meta);

@@ -247,6 +247,14 @@ public final class GroupDriver<R> {
     applier.compaction().remove(throughIndex);
   }
 
+  public void holdLogAfter(long index) {
+    applier.compaction().holdAfter(index);
+  }
+
+  public long lastCommandIndex() {
+    return applier.lastCommandIndex();
+  }
+
   public void limitLog(long bytesMax) {
     boolean isLower = bytesMax < applier.compaction().bytesMax();
     applier.compaction().setBytesMax(bytesMax);

@@ -72,6 +72,11 @@ final class LogCompaction {
   private volatile long excessThrough;
   private volatile long requiredThrough;
 
+  /** Where the last snapshot or flush would have compacted the log, if no entries were {@linkplain #holdAfter held}. */
+  private volatile long unheldThrough;
+
+  private volatile long heldAfter = Long.MAX_VALUE;
+
   LogCompaction(GroupContext<?> context, long lastSnapshotIndex, AppliedBytes applied) {
     this.applied = applied;
     this.bytesMax = context.host().config().logBytesMax();
@@ -125,6 +130,18 @@ final class LogCompaction {
   private boolean isLogFull(long appliedIndex) {
     return appliedIndex - lastSnapshotIndex >= host.config().logEntriesMax()
         || applied.bytes() > bytesMax;
+  }
+
+  /**
+   * Keeps the entries after this index within the log's limits, and removes those that only a lower index has kept. Thread-safe.
+   */
+  void holdAfter(long index) {
+    long former = heldAfter;
+    heldAfter = index;
+    long through = Math.min(index, unheldThrough);
+    if (through > former) {
+      inbox.accept(new Input.SnapshotTaken(through, through));
+    }
   }
 
   boolean isDue(long appliedIndex) {
@@ -246,7 +263,8 @@ final class LogCompaction {
   private void onDurable(long index, long startNanos) {
     Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_TAKEN);
     long kept = Math.max(host.config().keepEntries(), entriesInKeepBytes);
-    long through = Math.min(index, Math.max(excessThrough, index - kept));
+    unheldThrough = Math.min(index, Math.max(excessThrough, index - kept));
+    long through = Math.min(unheldThrough, Math.max(excessThrough, heldAfter));
     inbox.accept(new Input.SnapshotTaken(index, through, requiredThrough));
     durableIndex = index;
     long nanos = host.now() - startNanos;

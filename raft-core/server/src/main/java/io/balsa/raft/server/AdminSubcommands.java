@@ -224,7 +224,7 @@ final class AdminSubcommands {
   @Command(
       name = "restore-group",
       description =
-          "Creates a group from its archive, up to a time. While the group exists, only checks the archive.")
+          "Brings a group back from its archive, up to a time. If the group exists, only checks the archive, unless --replace is given.")
   void restoreGroup(
       @Parameters(paramLabel = "GROUP") String group,
       @Parameters(paramLabel = "TIME", arity = "0..1", description = TIME_FORMAT)
@@ -233,8 +233,21 @@ final class AdminSubcommands {
               paramLabel = "TIMELINE",
               arity = "0..1",
               description = "Needed only if an error has named several timelines.")
-          Optional<String> timeline) {
-    change(admin -> admin.restoreGroup(group, time.orElse(Instant.MAX), timeline.orElse("")));
+          Optional<String> timeline,
+      @Option(
+              names = "--replace",
+              description = "Replaces the group, and UNDOES its commands after the time.")
+          boolean replaces,
+      @Option(
+              names = "--accept-loss",
+              description = "Goes on although the archive LACKS COMMANDS before the time.")
+          boolean acceptsLoss) {
+    Restore chosen = Restore.to(time.orElse(Instant.MAX)).fromTimeline(timeline.orElse(""));
+    Restore replacing = replaces ? chosen.replacing() : chosen;
+    Restore restore = acceptsLoss ? replacing.acceptingLoss() : replacing;
+    call(
+        admin -> out.println(admin.restoreGroup(group, restore).describe(group)),
+        "run await-ready before you stop a host");
   }
 
   @Command(

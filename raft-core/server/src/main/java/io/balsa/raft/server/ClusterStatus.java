@@ -30,6 +30,7 @@ public final class ClusterStatus {
   private final List<Host> hosts;
   private final List<Group> groups;
   private final List<Problem> obstacles;
+  private final List<Problem> absentGroups;
 
   /** Whether a group serves. Later releases may add constants. */
   public enum Health {
@@ -252,6 +253,7 @@ public final class ClusterStatus {
     hosts = metadata.hosts().values().stream().map(host -> new Host(view, host)).toList();
     groups = metadata.unpurged().stream().map(group -> new Group(view, diagnosis, group)).toList();
     obstacles = diagnosis.obstacles();
+    absentGroups = diagnosis.absentGroups();
   }
 
   private static List<String> sentences(List<Problem> problems) {
@@ -296,10 +298,13 @@ public final class ClusterStatus {
     return groups.stream().filter(group -> group.name.equals(name) && !group.isDeleted()).findAny();
   }
 
-  /** Returns the {@link #obstacles}, the problems of failed groups, and reverted moves. Empty if all is well. */
+  /** Returns the {@link #obstacles}, the problems of failed groups and of archives, reverted moves, and declared groups that don't exist. Empty if all is well. */
   public List<Problem> diagnosis() {
-    return Stream.concat(
-            obstacles.stream(), groups.stream().flatMap(group -> group.problems.stream()))
+    return Stream.of(
+            obstacles.stream(),
+            groups.stream().flatMap(group -> group.problems.stream()),
+            absentGroups.stream())
+        .flatMap(problems -> problems)
         .distinct()
         .toList();
   }

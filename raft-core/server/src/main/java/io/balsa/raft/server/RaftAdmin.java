@@ -12,9 +12,11 @@ import io.balsa.raft.server.admin.FormerDataDeletion;
 import io.balsa.raft.server.admin.GroupRepair;
 import io.balsa.raft.server.admin.Holders;
 import io.balsa.raft.server.admin.Recovery;
+import io.balsa.raft.server.admin.RestoreCall;
 import io.balsa.raft.server.client.ClusterClient;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.NewGroups;
+import io.balsa.raft.server.metadata.Restores;
 import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.problem.OutcomeUnknownException;
 import io.balsa.raft.server.problem.Problem;
@@ -33,6 +35,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -276,33 +279,47 @@ public final class RaftAdmin {
   }
 
   /**
-   * Creates a group from its archive. The group has one copy until the cluster is ready.
+   * Brings a group back from its archive, and returns when it serves. It may have only one copy until the cluster is ready. The
+   * client's timeout doesn't run while a host reads the archive. {@link #deleteGroup} cancels a restore.
    *
-   * <p>It never overwrites a group. To replace one, call this method <b>before</b> {@link #deleteGroup}, and again after it. While the
-   * group exists, the call only checks that the archive contains the moment, and that the group's hosts answer. It then throws an
-   * {@link IllegalStateException}, whose message says whether to go on with the deletion.
+   * <p>If the group exists, and the restore isn't {@linkplain Restore#replacing replacing} it, the call only checks that the archive
+   * contains the moment and that the group's hosts answer, and is then refused.
    *
-   * @param moment the last moment whose commands are restored; {@link Instant#MAX} for all
+   * @throws RefusedException also if the archive is damaged, or lacks commands up to the moment. A former group then serves as before
+   * @throws OutcomeUnknownException if the restore may still finish. A repeated call waits for it while it is pending, and
+   *     otherwise is a new restore
    */
-  public void restoreGroup(String name, Instant moment) {
-    restoreGroup(name, moment, "");
+  public Restore.Result restoreGroup(String name, Restore restore) {
+    long millis =
+        restore.moment.isAfter(Instant.ofEpochMilli(Long.MAX_VALUE))
+            ? Restores.ALL_COMMANDS
+            : restore.moment.toEpochMilli();
+    AdminRequest.Create.Builder request =
+        create(name)
+            .setRestoreMillis(millis)
+            .setRestoreTimeline(restore.timeline)
+            .setAcceptsLoss(restore.acceptsLoss);
+    GroupRecord group = RestoreCall.run(client, request, restore.replaces);
+    Restore.Result result =
+        new Restore.Result(
+            group.getRestore().getIsComplete(),
+            group.hasRestore()
+                ? Optional.of(Instant.ofEpochMilli(group.getRestore().getMillis()))
+                : Optional.empty());
+    if (!result.isComplete()) {
+      log.warn("{}", result.describe(name));
+    }
+    return result;
   }
 
-  /**
-   * Like {@link #restoreGroup(String, Instant)}, after that method has failed because several timelines contain the moment. Each
-   * recovery and restore begins a timeline,
-   * and the former one continues if its group is undeleted, or still runs on lost hosts.
-   *
-   * @param timeline an id from the error's message; empty for the only one that contains the moment
-   */
+  /** Short for {@code restoreGroup(name, Restore.to(moment))}, which never replaces a group. */
+  public void restoreGroup(String name, Instant moment) {
+    var _ = restoreGroup(name, Restore.to(moment));
+  }
+
+  /** Short for {@code restoreGroup(name, Restore.to(moment).fromTimeline(timeline))}. */
   public void restoreGroup(String name, Instant moment, String timeline) {
-    long millis =
-        moment.isAfter(Instant.ofEpochMilli(Long.MAX_VALUE))
-            ? Long.MAX_VALUE
-            : moment.toEpochMilli();
-    execute(
-        AdminRequest.newBuilder()
-            .setCreateGroup(create(name).setRestoreMillis(millis).setRestoreTimeline(timeline)));
+    var _ = restoreGroup(name, Restore.to(moment).fromTimeline(timeline));
   }
 
   private AdminRequest.Create.Builder create(String name) {
@@ -357,13 +374,29 @@ public final class RaftAdmin {
     AdminCall.run(client, call -> call.repeat(new FormerDataDeletion(call, host, name)::advance));
   }
 
-  /** Stops a group. Its data is kept for the {@linkplain RaftServer.Builder#retention retention}, and then deleted. */
+  /**
+   * Stops a group, after it has uploaded its last commands to the archive, and cancels its restore. The data is kept for the
+   * {@linkplain RaftServer.Builder#retention retention}, and for as long as a restore or an import hasn't succeeded it.
+   */
   public void deleteGroup(String name) {
-    for (GroupRecord group : known(name)) {
-      if (group.getState() == State.LIVE) {
-        execute(AdminRequest.newBuilder().setDeleteGroup(group.getId()));
-      }
-    }
+    AdminCall.run(
+        client,
+        call -> {
+          Metadata metadata = call.current();
+          Optional<GroupRecord> restore = Restores.pending(metadata, name);
+          if (restore.isPresent()) {
+            call.execute(AdminRequest.newBuilder().setDeleteGroup(restore.get().getId()));
+            metadata = call.current();
+          } else if (metadata.groups().values().stream()
+              .noneMatch(any -> any.getName().equals(name))) {
+            throw new RefusedException(Problem.of(Cause.NO_SUCH_GROUP).withGroup(name));
+          }
+          metadata
+              .named(name)
+              .filter(group -> group.getState() == State.LIVE)
+              .forEach(
+                  group -> call.execute(AdminRequest.newBuilder().setDeleteGroup(group.getId())));
+        });
   }
 
   /** Starts the last deleted group with this name again, if its data is still kept. */

@@ -269,11 +269,13 @@ public final class RaftServer implements RaftService {
     }
 
     /**
-     * Declares a group, which the cluster creates once all data hosts declare it, unless it exists or was deleted.
+     * Declares a group, which the cluster creates once all data hosts declare it, unless it exists or was deleted. The
+     * {@linkplain RaftAdmin#status status} says why a declared group doesn't exist.
      *
      * @param machine opens a new state machine for each start of a replica, in a directory of its own. The server adds the
      *     sessions, and closes the state machine if it is {@link AutoCloseable}. While the group doesn't exist, the server also opens
-     *     and closes one in a scratch directory, to learn its {@link StateMachine#version}. It may open several groups at the same time
+     *     and closes one in a scratch directory, to learn its {@link StateMachine#version}. It may open several groups at the same time,
+     *     and a restore that {@linkplain Restore#replacing replaces} a group opens a second state machine beside the running one
      * @throws IllegalArgumentException if the name is invalid or already declared. Names that begin with {@code balsa.} are reserved
      */
     public Builder group(String name, Function<Path, StateMachine<Bytes>> machine) {

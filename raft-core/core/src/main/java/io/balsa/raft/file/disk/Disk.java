@@ -55,6 +55,11 @@ public interface Disk {
   /** Returns whether the file or directory exists. Throws an exception if an I/O error prevents the check. */
   boolean exists(Path file) throws IOException;
 
+  /** Returns whether less than a fifth of the directory's volume is free, and less than 4 GiB. False if that is unknown. */
+  default boolean isNearlyFull(Path directory) {
+    return false;
+  }
+
   /** Returns the attributes of a file without opening it; empty if it doesn't exist. */
   Optional<Stat> stat(Path file) throws IOException;
 

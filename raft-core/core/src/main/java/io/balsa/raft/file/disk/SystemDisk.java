@@ -43,6 +43,12 @@ record SystemDisk(boolean flushes) implements Disk {
     return new SystemFile(PrivateFiles.open(file, options), flushes);
   }
 
+  @Override
+  public boolean isNearlyFull(Path directory) {
+    java.io.File volume = directory.toFile();
+    return volume.getUsableSpace() < Math.min(volume.getTotalSpace() / 5, 4L << 30);
+  }
+
   private record SystemFile(FileChannel channel, boolean flushes) implements Disk.File {
     /** The JDK copies a heap buffer through native memory of the same size, which each thread then keeps. */
     private static final int HEAP_BYTES_MAX = 256 << 10;

@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -149,10 +150,21 @@ public final class AdminCall {
 
   /** Repeats an attempt until it returns {@code NO_OBSTACLE} instead of the reasons why it must be repeated. */
   public void repeat(Duration timeout, Supplier<List<Problem>> attempt) {
+    repeat(timeout, any -> false, attempt);
+  }
+
+  /** Like {@link #repeat(Supplier)}, but the timeout begins anew while only work of these kinds remains. */
+  void repeatPatiently(Set<Cause> work, Supplier<List<Problem>> attempt) {
+    repeat(client.timeout(), obstacle -> work.contains(obstacle.cause()), attempt);
+  }
+
+  private void repeat(
+      Duration timeout, Predicate<Problem> isWork, Supplier<List<Problem>> attempt) {
     long start = runtime.nanoTime();
     long loggedAt = start;
     for (var obstacles = attempt.get(); !obstacles.isEmpty(); obstacles = attempt.get()) {
       long now = runtime.nanoTime();
+      start = obstacles.stream().allMatch(isWork) ? now : start;
       if (Duration.ofNanos(now - start).compareTo(timeout) >= 0 || !pause()) {
         throw RefusedException.afterWaiting(obstacles);
       } else if (now - loggedAt >= PROGRESS_NANOS) {

@@ -2,8 +2,10 @@ package io.balsa.raft.server.admin;
 
 import io.balsa.raft.server.admin.ClusterView.Copy;
 import io.balsa.raft.server.metadata.Balancer;
+import io.balsa.raft.server.metadata.Declarations;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.Placement;
+import io.balsa.raft.server.metadata.Restores;
 import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
@@ -55,6 +57,8 @@ public final class Diagnosis {
                 .withHosts(group.getHoldersList()));
       }
     }
+    BackupProblems backups = new BackupProblems(view, metadata);
+    Restores.pending(metadata).forEach(attempt -> problems.addAll(backups.ofPending(attempt)));
     if (problems.isEmpty() && isAboutToMove()) {
       problems.add(Problem.of(Cause.UNBALANCED));
     }
@@ -66,7 +70,43 @@ public final class Diagnosis {
 
   /** Returns the problems of one group, also if the cluster's readiness {@linkplain ClusterView#isLeftOut ignores} it. */
   public List<Problem> of(GroupRecord group) {
-    return Stream.concat(groups.of(group).stream(), groups.revertedMoves(group).stream()).toList();
+    return Stream.of(
+            groups.of(group),
+            groups.revertedMoves(group),
+            new BackupProblems(view, metadata).of(group))
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  /** Explains each group that a host declares, and that doesn't exist. */
+  public List<Problem> absentGroups() {
+    List<HostReport> hosts =
+        staying().stream().filter(host -> !metadata.host(host.getName()).getWitness()).toList();
+    SortedSet<String> automatic = new TreeSet<>();
+    hosts.forEach(host -> automatic.addAll(host.getConfiguredGroupsList()));
+    SortedSet<String> absent = new TreeSet<>(automatic);
+    hosts.forEach(host -> absent.addAll(host.getMachinesMap().keySet()));
+    absent.removeAll(metadata.isBlank() ? Set.copyOf(absent) : metadata.liveNames());
+    Declarations declarations = new Declarations(metadata);
+    List<Problem> problems = new ArrayList<>();
+    for (String name : absent) {
+      List<String> lacking =
+          hosts.stream()
+              .filter(host -> !host.getConfiguredGroupsList().contains(name))
+              .map(HostReport::getName)
+              .toList();
+      problems.add(
+          automatic.contains(name)
+              ? declarations.whyAbsent(name, lacking)
+              : declarations.whyUnimported(name));
+    }
+    return problems;
+  }
+
+  private List<HostReport> staying() {
+    return view.reports().values().stream()
+        .filter(host -> !metadata.host(host.getName()).getLeaving())
+        .toList();
   }
 
   /** Explains why no host knows any metadata. For a cluster that is clearly new, omits the advice on lost data. */
@@ -136,26 +176,18 @@ public final class Diagnosis {
    * can therefore wait for readiness between its restarts.
    */
   private void addConfiguredChanges(List<Problem> problems) {
-    List<HostReport> staying =
-        view.reports().values().stream()
-            .filter(host -> !metadata.host(host.getName()).getLeaving())
-            .toList();
-    Set<String> recorded =
-        metadata.groups().values().stream().map(GroupRecord::getName).collect(Collectors.toSet());
-    common(
-            staying.stream()
-                .filter(host -> !metadata.host(host.getName()).getWitness())
-                .map(HostReport::getConfiguredGroupsList))
-        .stream()
-        .filter(name -> !recorded.contains(name))
-        .forEach(name -> problems.add(Problem.of(Cause.GROUP_MISSING).withGroup(name)));
+    List<HostReport> staying = staying();
+    absentGroups().stream()
+        .filter(absence ->
+            absence.cause() == Cause.GROUP_MISSING || absence.cause() == Cause.GROUP_REDECLARED)
+        .forEach(problems::add);
     common(staying.stream().map(HostReport::getWantedHostsList)).stream()
         .filter(name -> metadata.host(name).getLeaving())
         .forEach(name -> problems.add(Problem.of(Cause.HOST_NOT_ADDED).withHost(name)));
     for (HostReport host : staying) {
       host.getMachinesMap()
           .forEach((name, machine) -> {
-            if (!machine.getFailure().isEmpty() && !recorded.contains(name)) {
+            if (!machine.getFailure().isEmpty() && metadata.named(name).findAny().isEmpty()) {
               problems.add(
                   Problem.of(Cause.MACHINE_FAILED)
                       .withHost(host.getName())

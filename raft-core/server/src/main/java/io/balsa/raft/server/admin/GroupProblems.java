@@ -4,6 +4,7 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.admin.ClusterView.Copy;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.metadata.Restores;
 import io.balsa.raft.server.metadata.Stops;
 import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.problem.Problem;
@@ -53,6 +54,9 @@ record GroupProblems(ClusterView view, Metadata metadata) {
         group.getPlacesList().stream().filter(host -> !metadata.hosts().containsKey(host)).toList();
     if (awaitsImport(group)) {
       return Optional.of(problem(Cause.IMPORT_AWAITED, group).withHost(group.getImporter()));
+    } else if (isBeingRestored(group)) {
+      return Optional.of(
+          problem(Cause.RESTORE_BUILDING, group).withHost(firstVoter(group).value()));
     } else if (leader == null) {
       return Optional.of(whyLeaderless(group));
     } else if (!removed.isEmpty()) {
@@ -75,6 +79,25 @@ record GroupProblems(ClusterView view, Metadata metadata) {
                 .withHost(leader.host())
                 .withDetail(group.getPlaces(0)))
         : Optional.empty();
+  }
+
+  /** Returns whether the first voter of a live group runs, and has yet to open the replica that it reads from the archive. */
+  private boolean isBeingRestored(GroupRecord group) {
+    if (!group.hasRestoreMillis()
+        || Metadata.hasEverSettled(group)
+        || group.getEpoch() > 0
+        || view.copies(group.getId()).stream().anyMatch(Copy::hasData)) {
+      return false;
+    }
+    String host = firstVoter(group).value();
+    return view.readyHosts(Metadata.GROUP).contains(host)
+        && group.getHoldersList().contains(host)
+        && !hasOtherDirectory(host, Restores.firstMembership(group))
+        && view.copies(group.getId()).stream().noneMatch(copy -> copy.host().equals(host));
+  }
+
+  private static NodeId firstVoter(GroupRecord group) {
+    return Restores.firstMembership(group).voters().first();
   }
 
   private boolean awaitsImport(GroupRecord group) {

@@ -5,11 +5,16 @@ import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.metadata.Balancer;
+import io.balsa.raft.server.metadata.Declarations;
+import io.balsa.raft.server.metadata.Deletions;
 import io.balsa.raft.server.metadata.HolderRelease;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.NewGroups;
 import io.balsa.raft.server.metadata.Placement;
+import io.balsa.raft.server.metadata.Restores;
 import io.balsa.raft.server.metadata.Stops;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.server.settings.ServerSettings;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
@@ -17,13 +22,13 @@ import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -48,8 +53,11 @@ public final class Controller {
    */
   private final Map<Long, Long> deletionSeenAt = new HashMap<>();
 
-  /** The groups that only some hosts declare, each with the hosts that don't, as last logged. */
-  private Map<String, List<String>> lastUndeclared = Map.of();
+  /** When this process last saw that a deleted group had to outlive its retention, which then begins anew. */
+  private final Map<Long, Long> keptAt = new HashMap<>();
+
+  /** Why declared groups wait for the administrator, as last logged. */
+  private List<Problem> lastWaiting = List.of();
 
   /**
    * The metadata that last needed no change, and the time until which it isn't examined again. Each examination visits every
@@ -83,6 +91,7 @@ public final class Controller {
         List.of(
             () -> recordFirstHosts(metadata, leader, change),
             () -> followWantedHosts(metadata, change),
+            () -> advanceRestores(metadata, Metadata.epochOf(leader), placement, change),
             () -> changePlaces(metadata, placement::repaired, change),
             () ->
                 changePlaces(
@@ -93,6 +102,7 @@ public final class Controller {
                 createGroups(
                     metadata, new NewGroups(metadata, Metadata.epochOf(leader), placement), change),
             () -> removeDrainedHosts(metadata, change),
+            () -> change.addAllGroups(new Declarations(metadata).newlyUndeclared()),
             () -> purgeGroups(metadata, change),
             () -> change.addAllGroups(new Balancer(metadata, placement).nextSteps()),
             () -> watchTargets(metadata, change));
@@ -184,33 +194,35 @@ public final class Controller {
     }
   }
 
+  private void advanceRestores(
+      Metadata metadata, long epoch, Placement placement, MetadataChange.Builder change) {
+    NewGroups groups = new NewGroups(metadata, epoch, placement);
+    for (GroupRecord attempt : Restores.pending(metadata)) {
+      RestoreSwitch restore =
+          new RestoreSwitch(metadata, epoch, groups, liveness, runtime, attempt);
+      if (Metadata.isEmpty(change.addAllGroups(restore.next())) && restore.needsProbe()) {
+        var _ = probe(metadata, change);
+      }
+      if (!Metadata.isEmpty(change)) {
+        return;
+      }
+    }
+  }
+
+  /**
+   * Creates a group only when all data hosts declare it. In a rolling update, a group on hosts that can't run it would make all
+   * hosts unready, and so stop the update.
+   */
   private void createGroups(Metadata metadata, NewGroups groups, MetadataChange.Builder change) {
-    Set<String> recorded =
-        metadata.groups().values().stream().map(GroupRecord::getName).collect(Collectors.toSet());
-    // Creates a group only when all data hosts declare it. In a rolling update, a group on hosts
-    // that can't run it would make all hosts unready, and so stop the update.
-    List<HostRecord> hosts =
-        metadata.hosts().values().stream()
-            .filter(host ->
-                host.getDirectory() != NO_DIRECTORY && !host.getLeaving() && !host.getWitness())
-            .toList();
-    Map<String, List<String>> undeclared = new TreeMap<>();
-    for (String name :
-        hosts.stream()
-            .flatMap(host -> host.getDeclaredGroupsList().stream())
-            .filter(declared -> !recorded.contains(declared))
-            .distinct()
-            .sorted()
-            .toList()) {
-      List<String> lacking =
-          hosts.stream()
-              .filter(host -> !host.getDeclaredGroupsList().contains(name))
-              .map(HostRecord::getName)
-              .toList();
+    Declarations declarations = new Declarations(metadata);
+    List<Problem> waiting = new ArrayList<>();
+    for (String name : declarations.absent()) {
+      Problem absence = declarations.whyAbsent(name);
       OptionalInt version = metadata.firstVersion(name, true);
-      if (!lacking.isEmpty()) {
-        undeclared.put(name, lacking);
-      } else if (version.isPresent()
+      if (absence.cause() == Cause.GROUP_UNDECLARED || absence.cause() == Cause.GROUP_REDECLARED) {
+        waiting.add(absence);
+      } else if (absence.cause() == Cause.GROUP_MISSING
+          && version.isPresent()
           && groups.obstacle(name).isEmpty()
           && allowsNewGroup.test(name)) {
         groups
@@ -220,13 +232,10 @@ public final class Controller {
             .ifPresent(change::addGroups);
       }
     }
-    if (!undeclared.isEmpty() && !undeclared.equals(lastUndeclared)) {
-      log.warn(
-          "{}: not creating these groups until the listed hosts declare them, too: {}",
-          settings.self(),
-          undeclared);
+    if (!waiting.isEmpty() && !waiting.equals(lastWaiting)) {
+      log.warn("{}: {}", settings.self(), Problem.describe(waiting));
     }
-    lastUndeclared = undeclared;
+    lastWaiting = waiting;
   }
 
   private static void removeDrainedHosts(Metadata metadata, MetadataChange.Builder change) {
@@ -248,21 +257,38 @@ public final class Controller {
   private void purgeGroups(Metadata metadata, MetadataChange.Builder change) {
     List<GroupRecord> deleted =
         metadata.groups().values().stream()
-            .filter(group -> group.getState() == State.DELETED)
+            .filter(group -> group.getState() == State.DELETED && !Restores.isAttempt(group))
             .toList();
-    deletionSeenAt
-        .keySet()
-        .retainAll(deleted.stream().map(GroupRecord::getId).collect(Collectors.toSet()));
-    long now = runtime.nanoTime();
-    Duration retention = settings.retention();
+    Set<Long> ids = deleted.stream().map(GroupRecord::getId).collect(Collectors.toSet());
+    deletionSeenAt.keySet().retainAll(ids);
+    keptAt.keySet().retainAll(ids);
     for (GroupRecord group : deleted) {
-      long seenFor = now - deletionSeenAt.computeIfAbsent(group.getId(), id -> now);
-      if (seenFor >= retention.toNanos() / 24
-          && runtime.currentTimeMillis() - group.getDeletedMillis() >= retention.toMillis()) {
+      if (isOlderThan(group, settings.retention()) && hasExpired(metadata, group)) {
         log.info(
             "{}: deleting the data of the group {} for good", settings.self(), group.getName());
         change.addGroups(group.toBuilder().setState(State.PURGED).clearFirstMembership());
       }
     }
+  }
+
+  private boolean isOlderThan(GroupRecord deleted, Duration age) {
+    long now = runtime.nanoTime();
+    return now - deletionSeenAt.computeIfAbsent(deleted.getId(), id -> now)
+            >= age.dividedBy(24).toNanos()
+        && runtime.currentTimeMillis() - deleted.getDeletedMillis() >= age.toMillis();
+  }
+
+  /** Keeps commands that the archive lacks for as long as the archive would have. */
+  private boolean hasExpired(Metadata metadata, GroupRecord deleted) {
+    Cause reason = new Deletions(metadata).whyKept(deleted).orElse(null);
+    long now = runtime.nanoTime();
+    if (reason == null) {
+      Long kept = keptAt.get(deleted.getId());
+      return kept == null || now - kept >= settings.retention().toNanos();
+    } else if (reason == Cause.KEPT_UNARCHIVED) {
+      return isOlderThan(deleted, settings.archiverConfig().retention());
+    }
+    keptAt.put(deleted.getId(), now);
+    return false;
   }
 }

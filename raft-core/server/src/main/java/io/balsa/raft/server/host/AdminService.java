@@ -15,10 +15,12 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.server.former.FormerReports;
 import io.balsa.raft.server.locks.LockMachine;
+import io.balsa.raft.server.metadata.Deletions;
 import io.balsa.raft.server.metadata.HolderRelease;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.NewGroups;
 import io.balsa.raft.server.metadata.Placement;
+import io.balsa.raft.server.metadata.Restores;
 import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.problem.OutcomeUnknownException;
 import io.balsa.raft.server.problem.Problem;
@@ -261,6 +263,7 @@ final class AdminService {
                           .setFailureCause(state.causeOfFailure().name())));
           report.getReplicasBuilderList().forEach(repairs::explain);
           report.getReplicasBuilderList().forEach(diverged::explain);
+          report.getReplicasBuilderList().forEach(archives::explain);
           report.getReplicasBuilderList().forEach(replicas.rehearsals::explain);
           return Protobuf.encode(report);
         });
@@ -427,63 +430,33 @@ final class AdminService {
 
     } else if (!server.settings().hasMachine(name)) {
       return List.of(own(Cause.NO_MACHINE).withGroup(name));
-    } else if (exists) {
-      throw new RefusedException(adviceBeforeRestore(metadata, request, responsive));
     } else if (version.isEmpty()) {
       return List.of(Obstacles.inProgress("no host has registered its state machine yet"));
     } else if (!request.getImporter().isEmpty()
         && metadata.host(request.getImporter()).getDirectory() == NO_DIRECTORY) {
       return List.of(Problem.of(Cause.HOST_NOT_JOINED).withHost(request.getImporter()));
-    } else if (!request.hasRestoreMillis()) {
-      archives.requireEmpty(name);
     }
+    NewGroups groups = newGroups(metadata, responsive);
+    if (request.hasRestoreMillis()) {
+      int finalized =
+          replicas.metadataNode().orElseThrow().status().committedMembership().version();
+      return new RestoreRequest(archives, metadata, groups, request, responsive, finalized >= 1)
+          .decide(change, version.getAsInt());
+    }
+    archives.requireEmpty(name);
     GroupRecord.Builder draft =
         GroupRecord.newBuilder()
             .setId(request.getId())
             .setName(name)
             .setImporter(request.getImporter());
-    if (request.hasRestoreMillis()) {
-      draft
-          .setRestoreMillis(request.getRestoreMillis())
-          .setRestoreTimeline(archives.timeline(request));
-    }
-    NewGroups groups = newGroups(metadata, responsive);
-    boolean isEmptyLocks = name.equals(GroupNames.LOCKS) && !request.hasRestoreMillis();
     return groups
         .obstacle(name)
-        .or(() -> isEmptyLocks ? formerHolds(metadata) : Optional.empty())
+        .or(() -> name.equals(GroupNames.LOCKS) ? formerHolds(metadata) : Optional.empty())
         .map(List::of)
         .orElseGet(() -> {
           groups.create(draft.build(), version.getAsInt()).ifPresent(change::addGroups);
           return List.of(Obstacles.inProgress("too few hosts have joined"));
         });
-  }
-
-  /**
-   * Checks a restore of a group that still exists, and returns the next step. The deletion is advised only if the restore can
-   * follow it: until all hosts that may have a replica have confirmed a deletion, the group can be neither restored nor
-   * undeleted.
-   */
-  private Problem adviceBeforeRestore(
-      Metadata metadata, AdminRequest.Create request, List<String> responsive) {
-    String name = request.getName();
-    Instant restorable = archives.requireRestorable(request);
-    List<String> silent =
-        metadata
-            .named(name)
-            .flatMap(group -> group.getHoldersList().stream())
-            .filter(host -> !responsive.contains(host))
-            .distinct()
-            .toList();
-    return Problem.of(Cause.GROUP_EXISTS)
-        .withGroup(name)
-        .withHosts(silent)
-        .withDetail(
-            silent.isEmpty()
-                ? "and its archive has the state of %s. Delete it before you restore it"
-                    .formatted(restorable)
-                : "and %s couldn't confirm its deletion. Don't delete it yet. Start these hosts, and repeat the call"
-                    .formatted(silent));
   }
 
   /**
@@ -516,16 +489,23 @@ final class AdminService {
       throw Obstacles.invalid("the metadata group can't be deleted");
     } else if (group != null && group.getState() == State.LIVE) {
       change.addGroups(
-          group.toBuilder()
-              .setState(State.DELETED)
-              .setDeletedMillis(server.runtime().currentTimeMillis()));
+          new Deletions(metadata).deleted(group, server.runtime().currentTimeMillis()));
     }
+    // Also cancels a restore of this name, so that no group returns.
+    Optional.ofNullable(group)
+        .filter(asked -> asked.getState() == State.LIVE || Restores.isAttempt(asked))
+        .flatMap(asked -> Restores.pending(metadata, asked.getName()))
+        .map(attempt ->
+            Restores.failed(attempt, Cause.RESTORE_ABANDONED, "the group was deleted").toBuilder())
+        .ifPresent(failed ->
+            change.addGroups(
+                failed.setRestore(failed.getRestore().toBuilder().clearHasStoppedFormer())));
     return NO_OBSTACLE;
   }
 
   private List<Problem> undeleteGroup(Metadata metadata, MetadataChange.Builder change, long id) {
     GroupRecord group = metadata.groups().get(id);
-    if (group == null || group.getState() == State.PURGED) {
+    if (group == null || group.getState() == State.PURGED || Restores.isAttempt(group)) {
       throw Obstacles.invalid("the data of the group is gone. Restore it from an archive");
     } else if (group.getState() == State.LIVE) {
       return NO_OBSTACLE;
@@ -544,14 +524,7 @@ final class AdminService {
         .obstacle(group)
         .map(List::of)
         .orElseGet(() -> {
-          // Lists all hosts as possible holders of a replica, because a move may have been
-          // under way at the deletion. Each host that still has a replica then opens it.
-          GroupRecord live =
-              group.toBuilder()
-                  .setState(State.LIVE)
-                  .addAllHolders(metadata.hosts().keySet())
-                  .build();
-          change.addGroups(Placement.withPlaces(live, group.getPlacesList()));
+          change.addGroups(new Deletions(metadata).undeleted(group));
           return NO_OBSTACLE;
         });
   }

@@ -1,5 +1,7 @@
 package io.balsa.raft.server.host;
 
+import static io.balsa.raft.server.metadata.Restores.ALL_COMMANDS;
+
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchivedObject;
@@ -9,6 +11,7 @@ import io.balsa.raft.archive.LogTimes;
 import io.balsa.raft.archive.Ownership;
 import io.balsa.raft.archive.Timeline;
 import io.balsa.raft.archive.TimelineReader;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
@@ -16,19 +19,25 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.server.divergence.DivergenceCheck;
 import io.balsa.raft.server.divergence.RestoreCheck;
 import io.balsa.raft.server.metadata.GroupTags;
+import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.metadata.Placement;
 import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupTag;
+import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,14 +49,25 @@ import org.slf4j.LoggerFactory;
 final class Archives {
   private static final Logger log = LoggerFactory.getLogger(Archives.class);
   private static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final Duration MOVE_DELAY_MAX = Duration.ofMinutes(10);
 
-  /** The timestamp with which a restore request asks for the archive's latest state. */
-  private static final long ALL_COMMANDS = LogPoint.LATEST.timeMillis();
+  private record Running(String name, RaftNode<?> node, Archiver archiver) {}
+
+  /**
+   * How far an archive reaches.
+   *
+   * @param timeline the one from which a restore reads
+   * @param end the last entry of this timeline
+   * @param hasMoment whether the archive alone shows that no command up to the restore's moment follows its end
+   * @param timelines all that the archive contains
+   */
+  record Reach(String timeline, LogPoint end, boolean hasMoment, Set<String> timelines) {}
 
   final ArchiveReads reads;
+  final FinalUploads finalUploads;
 
   private final ServerContext server;
-  private final Map<String, Archiver> archivers = new ConcurrentHashMap<>();
+  private final Map<Long, Running> archivers = new ConcurrentHashMap<>();
 
   /** When the check of its archive last prevented the creation of each group, by the group's name. */
   private final Map<String, Long> refusedAt = new HashMap<>();
@@ -55,6 +75,7 @@ final class Archives {
   Archives(ServerContext server) {
     this.server = server;
     this.reads = new ArchiveReads(server.runtime());
+    this.finalUploads = new FinalUploads(server, this::archiverOf);
   }
 
   private Optional<Archive> of(String group) {
@@ -65,6 +86,7 @@ final class Archives {
   void startArchiver(String name, RaftNode<?> node, DivergenceCheck check) {
     of(name)
         .ifPresent(archive -> {
+          node.holdLogAfter(0);
           Archiver archiver =
               Archiver.start(
                   node,
@@ -75,14 +97,89 @@ final class Archives {
           // Archives a snapshot after a divergence, so that a restore doesn't replay the
           // disputed commands.
           archiver.requireSnapshotFrom(check::disputedAt);
-          archivers.put(name, archiver);
-          var _ = node.stopped().whenComplete((done, failure) -> archivers.remove(name, archiver));
+          long id = node.status().group().value();
+          Running running = new Running(name, node, archiver);
+          archivers.put(id, running);
+          var _ = node.stopped().whenComplete((done, failure) -> archivers.remove(id, running));
         });
   }
 
   /** Returns the archivers of the running replicas. Thread-safe. */
   SortedMap<String, Archiver> archivers() {
-    return new TreeMap<>(archivers);
+    SortedMap<String, Archiver> byName = new TreeMap<>();
+    archivers.values().forEach(running -> byName.put(running.name(), running.archiver()));
+    return byName;
+  }
+
+  private Optional<Archiver> archiverOf(long group) {
+    return Optional.ofNullable(archivers.get(group)).map(Running::archiver);
+  }
+
+  /**
+   * Lets each replica keep the entries that its archive lacks, also a follower, which may have to upload them. A disk that is nearly
+   * full ends that, because a full one would stop the groups.
+   */
+  void holdUnarchivedEntries() {
+    if (!archivers.isEmpty()) {
+      Disk disk = server.settings().disk();
+      Path directory = server.settings().directory();
+      boolean isFull = disk.isNearlyFull(directory) || disk.isNearlyFull(directory.resolve("log"));
+      for (Running each : archivers.values()) {
+        boolean yields = isFull || each.node().isDiskFull();
+        each.node().holdLogAfter(yields ? Long.MAX_VALUE : each.archiver().archivedIndex());
+      }
+    }
+  }
+
+  /**
+   * Returns whether a move should wait for the archive. A new replica begins with a snapshot, so as the leader, it would lack the
+   * entries that await their upload. A move that restores the group's redundancy never waits.
+   */
+  boolean delaysMove(Metadata metadata, GroupRecord group) {
+    return Metadata.hasEverSettled(group)
+        && !Placement.targets(group).isEmpty()
+        && group.getStopsCount() == 0
+        && group.getHoldersList().stream().noneMatch(host -> metadata.host(host).getLeaving())
+        && archiverOf(group.getId())
+            .map(Archiver::status)
+            .filter(status -> status.error().isPresent() && !status.isRefused())
+            .filter(
+                status -> status.lag().isPositive() && status.lag().compareTo(MOVE_DELAY_MAX) < 0)
+            .isPresent();
+  }
+
+  /** Adds the failure of a replica's uploads to its report. Thread-safe. */
+  void explain(ReplicaReport.Builder report) {
+    archiverOf(report.getGroup())
+        .map(Archiver::status)
+        .filter(Archiver.Status::isActive)
+        .flatMap(Archiver.Status::error)
+        .ifPresent(report::setArchiveError);
+  }
+
+  /** Returns the group's record with the gap that this host's archiver has left, and without one that is past the archive's retention. */
+  GroupRecord reportGap(GroupRecord group) {
+    Archiver archiver = archiverOf(group.getId()).orElse(null);
+    if (archiver == null || !archiver.status().isActive()) {
+      return group;
+    }
+    long oldest =
+        server.runtime().currentTimeMillis()
+            - server.settings().archiverConfig().retention().toMillis();
+    GroupRecord.ArchiveGap known = group.getArchiveGap();
+    boolean isCurrent = group.hasArchiveGap() && known.getBeforeMillis() >= oldest;
+    Archiver.Gap own = archiver.gap().orElse(null);
+    if (own == null || own.before().timeMillis() < Math.max(oldest, known.getBeforeMillis() + 1)) {
+      return isCurrent || !group.hasArchiveGap()
+          ? group
+          : group.toBuilder().clearArchiveGap().build();
+    }
+    return group.toBuilder()
+        .setArchiveGap(
+            GroupRecord.ArchiveGap.newBuilder()
+                .setAfterMillis(isCurrent ? known.getAfterMillis() : own.after().timeMillis())
+                .setBeforeMillis(own.before().timeMillis()))
+        .build();
   }
 
   /**
@@ -120,18 +217,27 @@ final class Archives {
     }
   }
 
-  /** Returns the id of the {@link Timeline} (one log in the archive) from which this request would restore. */
-  String timeline(AdminRequest.Create restore) {
+  /** Chooses the {@link Timeline} (one log in the archive) from which this request would restore, and reads how far it reaches. */
+  Reach reach(AdminRequest.Create restore) {
     String name = restore.getName();
     Archive archive = require(name);
     TimelineReader reader =
         restore.getRestoreTimeline().isEmpty()
             ? read(name, () -> archive.readAt(restore.getRestoreMillis()))
             : archive.read(restore.getRestoreTimeline());
-    if (restore.getRestoreMillis() != ALL_COMMANDS) {
-      requireMoment(name, reader, restore.getRestoreMillis());
-    }
-    return read(name, reader::head).timeline().id();
+    boolean hasMoment = hasMoment(name, reader, restore.getRestoreMillis());
+    return new Reach(
+        read(name, reader::head).timeline().id(),
+        read(name, reader::end),
+        hasMoment,
+        read(name, archive::timelineIds));
+  }
+
+  /** See {@link Reach#hasMoment}. */
+  boolean hasMoment(GroupRecord restored) {
+    String name = restored.getName();
+    TimelineReader reader = require(name).read(restored.getRestoreTimeline());
+    return hasMoment(name, reader, restored.getRestoreMillis());
   }
 
   /**
@@ -142,7 +248,7 @@ final class Archives {
   Instant requireRestorable(AdminRequest.Create restore) {
     String name = restore.getName();
     long millis = restore.getRestoreMillis();
-    TimelineReader reader = require(name).read(timeline(restore));
+    TimelineReader reader = require(name).read(reach(restore).timeline());
     long index =
         read(
             name,
@@ -160,7 +266,12 @@ final class Archives {
             .formatted(name));
   }
 
-  private static void requireMoment(String name, TimelineReader reader, long millis) {
+  /** Throws an exception if the moment precedes the timeline, or a wrong clock hides it. */
+  private static boolean hasMoment(String name, TimelineReader reader, long millis) {
+    if (millis == ALL_COMMANDS) {
+      return false;
+    }
+    long provenMillis = read(name, reader::head).provenMillis();
     List<ArchivedObject> snapshots = read(name, reader::snapshots);
     LogTimes.Span span = read(name, () -> reader.locate(millis));
     boolean isEarly =
@@ -176,6 +287,9 @@ final class Archives {
               .formatted(
                   name, reader.id(), Instant.ofEpochMilli(snapshots.get(0).last().timeMillis())));
     }
+    return span.after().isPresent()
+        || provenMillis >= millis
+        || span.before().filter(end -> end.timeMillis() == millis).isPresent();
   }
 
   private Archive require(String name) {
@@ -187,8 +301,8 @@ final class Archives {
         .withReadAhead(server.runtime());
   }
 
-  /** Restores a group from its archive into the empty stores and state machine of its first voter. */
-  void restore(
+  /** Restores a group from its archive into the empty stores and state machine of its first voter. Returns the last entry. */
+  LogPoint restore(
       long cluster,
       GroupRecord group,
       Membership first,
@@ -236,6 +350,7 @@ final class Archives {
         group.getName(),
         restored.index(),
         Instant.ofEpochMilli(restored.timeMillis()));
+    return restored;
   }
 
   private static boolean isWrittenOnlyBy(long cluster, Ownership archive) throws IOException {

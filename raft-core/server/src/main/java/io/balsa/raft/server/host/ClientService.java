@@ -44,12 +44,19 @@ final class ClientService implements ClientHandler, LocalServer {
 
   private final ServerContext server;
   private final Relays admin;
+  private final Predicate<RaftNode<?>> isEnding;
   private final RaftRuntime.Lane timers;
   private final CommandResponses responses;
   private final Optional<String> ownName;
   private final Map<String, Served> groups = new ConcurrentHashMap<>();
 
-  ClientService(ServerContext server, Relays admin, RaftRuntime.Lane timers) {
+  /** @param isEnding whether a replica belongs to a deleted group, although it still runs */
+  ClientService(
+      ServerContext server,
+      Relays admin,
+      Predicate<RaftNode<?>> isEnding,
+      RaftRuntime.Lane timers) {
+    this.isEnding = isEnding;
     this.timers = timers;
     this.server = server;
     this.admin = admin;
@@ -98,7 +105,7 @@ final class ClientService implements ClientHandler, LocalServer {
   @Override
   public Rank rank(String group) {
     Served served = groups.get(group);
-    return served == null ? Rank.ABSENT : served.rank();
+    return served == null || isEnding.test(served.node()) ? Rank.ABSENT : served.rank();
   }
 
   @Override
@@ -169,7 +176,7 @@ final class ClientService implements ClientHandler, LocalServer {
                   + " doesn't permit this call by this client; see RaftServer.Builder.allowCalls"));
     }
     Served served = groups.get(request.group());
-    return served == null || served.check().isQuarantined()
+    return served == null || isEnding.test(served.node()) || served.check().isQuarantined()
         ? CompletableFuture.completedFuture(Response.rejected(RejectReason.NOT_A_MEMBER))
         : action.apply(served).thenCompose(served::ifPermitted);
   }

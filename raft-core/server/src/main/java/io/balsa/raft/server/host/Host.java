@@ -78,11 +78,13 @@ public final class Host implements AutoCloseable {
     ReplicaRepairs repairs = new ReplicaRepairs(context, replicas);
     health = new ReplicaHealth(context, replicas);
     imports = new Imports(context, replicas, lane, stopped);
-    agent = new HostAgent(context, replicas, repairs, health, controller, lane);
+    agent = new HostAgent(context, replicas, repairs, health, controller, archives, lane);
     holders = new HolderService(context);
     AdminService admin =
         new AdminService(context, replicas, repairs, archives, holders, lane, timers);
-    service = new ClientService(context, new Relays(context, admin, dialer), timers);
+    service =
+        new ClientService(
+            context, new Relays(context, admin, dialer), archives.finalUploads::isEnding, timers);
   }
 
   /** Starts a host, and blocks until it has opened its replicas. Closes everything on failure. */
@@ -155,6 +157,9 @@ public final class Host implements AutoCloseable {
     SecretRotation rotation = new SecretRotation(context, lane);
     lane.repeat(
         context.electionTimeouts(1), () -> replicas.metadataNode().ifPresent(rotation::advance));
+    if (context.settings().archives().isPresent()) {
+      timers.repeat(context.electionTimeouts(1), archives::holdUnarchivedEntries);
+    }
   }
 
   private void onJoined(Membership founders) {

@@ -17,6 +17,7 @@ import io.balsa.raft.server.host.ReplicaEvent.Disposal;
 import io.balsa.raft.server.metadata.HolderRelease;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.NewGroups;
+import io.balsa.raft.server.metadata.Restores;
 import io.balsa.raft.server.rpc.Protobuf;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
@@ -58,6 +59,8 @@ final class HostAgent {
   private final ReplicaRepairs repairs;
   private final ReplicaHealth health;
   private final RequestedSnapshots snapshots;
+  private final Archives archives;
+  private final RestoreBuilds restores;
   private final RaftRuntime.Lane lane;
   private final AtomicLong ticks = new AtomicLong();
   private final AtomicBoolean isScheduled = new AtomicBoolean();
@@ -96,6 +99,7 @@ final class HostAgent {
       ReplicaRepairs repairs,
       ReplicaHealth health,
       Controller controller,
+      Archives archives,
       RaftRuntime.Lane lane) {
     this.server = server;
     this.replicas = replicas;
@@ -103,6 +107,8 @@ final class HostAgent {
     this.repairs = repairs;
     this.health = health;
     this.snapshots = new RequestedSnapshots(server, replicas, this::wakeForAll);
+    this.archives = archives;
+    this.restores = new RestoreBuilds(server, replicas, archives);
     this.lane = lane;
     this.restsUntil = server.runtime().nanoTime();
   }
@@ -233,7 +239,7 @@ final class HostAgent {
       }
       if (group.getState() == State.LIVE && !replicas.isInTransition(group.getId())) {
         GroupRecord report = snapshots.answer(health.report(lead(metadata, group)));
-        report = replicas.rehearsals.accept(report);
+        report = archives.reportGap(replicas.rehearsals.accept(report));
         if (!report.equals(group)) {
           change.addGroups(report);
         } else if (Metadata.isSettled(group) && !replicas.isBusy(group.getId())) {
@@ -241,6 +247,7 @@ final class HostAgent {
         }
       }
     }
+    change.addAllGroups(restores.advance(metadata, Metadata.epochOf(node.status())));
     problems.stream().findFirst().ifPresent(this::logProblem);
     if (!proposal.isDone() && metadata.version() == proposedVersion) {
       return;
@@ -253,7 +260,10 @@ final class HostAgent {
       if (group.getState() != State.LIVE && replicas.isStoppedForGood(group.getId())) {
         GroupRecord report = withOwnHistory(group);
         report =
-            release.apply(List.of(report), server.name()::equals).stream().findAny().orElse(report);
+            release.apply(List.of(report), server.name()::equals).stream()
+                .findAny()
+                .map(archives.finalUploads::withEnd)
+                .orElse(report);
         if (!report.equals(group)) {
           change.addGroups(report);
         }
@@ -295,6 +305,7 @@ final class HostAgent {
   /** Returns the record of a deleted group with the history of this host's replica, once that is known. */
   private GroupRecord withOwnHistory(GroupRecord group) {
     return group.getState() == State.DELETED
+            && !Restores.isAttempt(group)
             && replicas.stateOf(group.getId()) instanceof ReplicaState.Closed(var committed)
             && committed.isPresent()
         ? Proofs.withStoppedReplica(group, committed.get())
@@ -306,7 +317,9 @@ final class HostAgent {
     long id = group.getId();
     boolean isStored = replicas.records.isStored(id);
     Replica replica = replicas.get(id);
-    if (group.getState() == State.PURGED && isStored && replica == null) {
+    if (archives.finalUploads.delays(group, replica, this::wake)) {
+      return;
+    } else if (group.getState() == State.PURGED && isStored && replica == null) {
       replicas.on(id, new Delete(new Disposal.Purged(group)));
     } else if (group.getState() != State.LIVE && isStored) {
       replicas.on(id, new ReplicaEvent.GroupDeleted());
@@ -355,7 +368,9 @@ final class HostAgent {
         && (move.hasArrived() || report.getEpoch() > group.getEpoch())) {
       report = Proofs.withLeadersLog(report, History.of(node.logEnd()));
     }
-    if (report.equals(group) && !moves.containsKey(group.getId())) {
+    if (report.equals(group)
+        && !moves.containsKey(group.getId())
+        && !archives.delaysMove(metadata, group)) {
       move.nextChange()
           .filter(next ->
               server

@@ -12,6 +12,7 @@ import io.balsa.raft.server.host.ReplicaEvent.Result;
 import io.balsa.raft.server.host.ReplicaState.Failure;
 import io.balsa.raft.server.metadata.GroupTags;
 import io.balsa.raft.server.metadata.Metadata;
+import io.balsa.raft.server.metadata.Restores;
 import io.balsa.raft.server.stored.Damage;
 import io.balsa.raft.server.stored.ReplicaRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
@@ -107,6 +108,8 @@ record ReplicaDeletions(ServerContext server, ReplicaFiles files) {
     return switch (disposal) {
       case Disposal.MovedAway(GroupRecord group, _) -> Proofs.ofLiveGroup(group, stored, self);
       case Disposal.Superseded(GroupRecord group) -> Proofs.ofLiveGroup(group, stored, self);
+      // It has never run, and has only what the archive had.
+      case Disposal.Purged(GroupRecord group) when Restores.isAttempt(group) -> Proof.WHOLE_LOG;
       case Disposal.Purged(GroupRecord group) -> Proofs.ofPurgedGroup(group, stored, self);
       case Disposal.Forgotten _, Disposal.Repaired _ ->
           stored.whole().index() == 0 ? Proof.WHOLE_LOG : Proof.NONE;

@@ -23,6 +23,9 @@ sealed interface ReplicaEvent {
     }
   }
 
+  /** Fills the stores of a closed replica, which stays closed. */
+  record Build(Preparation preparation) implements Request {}
+
   /** Closes the replica, and keeps its data. */
   record Close() implements Request {}
 

@@ -1,6 +1,7 @@
 package io.balsa.raft.server.host;
 
 import io.balsa.raft.server.divergence.DivergenceCheck;
+import io.balsa.raft.server.metadata.Declarations;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.metadata.Stops;
 import io.balsa.raft.server.problem.Cause;
@@ -93,11 +94,22 @@ final class ReplicaHealth {
         : Optional.of(Problem.of(Cause.REPLICA_NOT_SERVING).withGroup(Metadata.NAME));
   }
 
-  /** Returns the groups whose replicas on this host have stopped, lack a leader or haven't caught up, with the reasons. */
+  /** Returns the groups whose replicas on this host have stopped, lack a leader or haven't caught up, and the declared groups that don't exist, with the reasons. */
   SortedMap<String, String> unhealthyGroups() {
     SortedMap<String, String> problems = new TreeMap<>();
-    unhealthy(server.metadata().state())
-        .forEach(group -> problems.put(group.getName(), describe(group).toString()));
+    Metadata metadata = server.metadata().state();
+    Set<String> live = metadata.liveNames();
+    Declarations declarations = new Declarations(metadata);
+    for (String name : server.settings().machines().keySet()) {
+      if (!live.contains(name) && !metadata.isBlank() && !server.settings().isWitness()) {
+        Problem absence =
+            server.settings().imported().contains(name)
+                ? declarations.whyUnimported(name)
+                : declarations.whyAbsent(name);
+        problems.put(name, absence.toString());
+      }
+    }
+    unhealthy(metadata).forEach(group -> problems.put(group.getName(), describe(group).toString()));
     return problems;
   }
 

@@ -85,6 +85,7 @@ record ReplicaLife(ReplicaState state, String name, boolean hadCaughtUp, int mem
     return switch (state) {
       case Closed closed -> whenClosed(closed, event);
       case Preparing preparing -> whenPreparing(preparing, event);
+      case ReplicaState.Building _ -> whenBuilding(event);
       case Opening _ -> whenOpening(event);
       case Open open -> whenOpen(open.replica(), event);
       case Closing closing -> whenClosing(closing, event);
@@ -110,6 +111,8 @@ record ReplicaLife(ReplicaState state, String name, boolean hadCaughtUp, int mem
             .orElseGet(() -> named.load(open.initial()));
       }
       case GroupDeleted _ -> to(state, new RecordDeleted());
+      case ReplicaEvent.Build(var preparation) ->
+          to(new ReplicaState.Building(), new Prepare(preparation));
       case Inspect _ when closed.committed().isEmpty() -> to(new Inspecting(), new ReadHistory());
       case Delete(Disposal disposal) -> to(new Deleting(), new Erase(disposal));
       default -> ignore(event);
@@ -123,6 +126,12 @@ record ReplicaLife(ReplicaState state, String name, boolean hadCaughtUp, int mem
       case Aborted _ -> to(Closed.UNINSPECTED);
       default -> ignore(event);
     };
+  }
+
+  private Step whenBuilding(ReplicaEvent event) {
+    return event instanceof Prepared || event instanceof Aborted
+        ? to(Closed.UNINSPECTED)
+        : ignore(event);
   }
 
   private Step whenOpening(ReplicaEvent event) {

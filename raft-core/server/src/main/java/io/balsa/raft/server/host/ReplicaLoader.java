@@ -4,6 +4,7 @@ import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.RaftWitness;
+import io.balsa.raft.archive.LogPoint;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
@@ -225,21 +226,25 @@ final class ReplicaLoader {
   /** Prepares the stores of a new group's first voter: restores them from the archive, or discards the data of an interrupted import. */
   void prepare(GroupRecord group, Membership first) {
     if (group.hasRestoreMillis()) {
-      restore(group, first);
+      var _ = restore(group, first);
     } else {
       fillIfEmpty(group, (_, _) -> {});
     }
   }
 
-  private void restore(GroupRecord group, Membership first) {
+  /** Fills the stores of a closed first voter from the archive. Returns the last entry; empty if the stores were filled before. */
+  Optional<LogPoint> restore(GroupRecord group, Membership first) {
     long cluster = host.identity().cluster();
+    AtomicReference<LogPoint> last = new AtomicReference<>();
     fillIfEmpty(
         group,
         (store, snapshots) ->
             withMachine(
                 group.getId(),
                 group.getName(),
-                machine -> archives.restore(cluster, group, first, machine, store, snapshots)));
+                machine ->
+                    last.set(archives.restore(cluster, group, first, machine, store, snapshots))));
+    return Optional.ofNullable(last.get());
   }
 
   /** If the log of a closed replica is empty, deletes its other data, and runs a task that must write the log last. */

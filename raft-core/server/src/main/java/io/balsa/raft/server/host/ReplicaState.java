@@ -12,7 +12,7 @@ import java.util.Optional;
  *   Closed ─► Preparing ─► Opening ─► Open ─► Closing ─► Closed ─► Deleting ─► Closed
  *     │ ▲                   │  │      │ │ ▲                 ▲          │
  *     ▼ │                   │  │      │ ▼ │                 │          ▼
- *   Inspecting              │  │      │ Recovering          └─────── Failed
+ *   Inspecting, Building    │  │      │ Recovering          └─────── Failed
  *                           │  └──────┴─► Damaged ─► (Closing, Deleting)
  *                           └─► Failed
  * </pre>
@@ -25,7 +25,8 @@ sealed interface ReplicaState {
       case Closing closing -> Optional.of(closing.replica());
       case Recovering recovering -> Optional.of(recovering.replica());
       case Damaged damaged -> damaged.replica();
-      case Closed _, Preparing _, Opening _, Inspecting _, Deleting _, Failed _ -> Optional.empty();
+      case Closed _, Building _, Preparing _, Opening _, Inspecting _, Deleting _, Failed _ ->
+          Optional.empty();
     };
   }
 
@@ -63,6 +64,9 @@ sealed interface ReplicaState {
 
   /** The first voter of a new group gets its data from an archive or an import. */
   record Preparing(Membership initial) implements Busy {}
+
+  /** A restore fills the stores of a group that hasn't started, perhaps beside a running group of the same name. */
+  record Building() implements Busy {}
 
   record Opening() implements Busy {}
 

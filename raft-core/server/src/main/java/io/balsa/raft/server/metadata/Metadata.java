@@ -10,8 +10,10 @@ import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
 import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import io.balsa.raft.server.wire.ClusterWire.RestoreRecord.Phase;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -77,19 +79,25 @@ public record Metadata(
 
   /**
    * Returns the metadata for a status report. Omits the purged groups, whose number has no bound, unless a host declares them or
-   * must still stop them.
+   * must still stop them. Keeps the last failed restore of each name, for its caller.
    */
   public MetadataChange toReport() {
     Set<String> declared =
         hosts.values().stream()
             .flatMap(host -> host.getDeclaredGroupsList().stream())
             .collect(Collectors.toSet());
+    Map<String, Long> lastFailures =
+        groups.values().stream()
+            .filter(group -> group.getRestore().getPhase() == Phase.FAILED)
+            .collect(
+                Collectors.toMap(GroupRecord::getName, GroupRecord::getDeletedMillis, Math::max));
     List<GroupRecord> shown =
         groups.values().stream()
             .filter(group ->
                 group.getState() != State.PURGED
                     || group.getHoldersCount() > 0
-                    || declared.contains(group.getName()))
+                    || declared.contains(group.getName())
+                    || Objects.equals(lastFailures.get(group.getName()), group.getDeletedMillis()))
             .toList();
     return toSnapshot().toBuilder().clearGroups().addAllGroups(shown).build();
   }
@@ -194,7 +202,7 @@ public record Metadata(
   /** Returns the live and the deleted groups, sorted by name. */
   public List<GroupRecord> unpurged() {
     return groups.values().stream()
-        .filter(group -> group.getState() != State.PURGED)
+        .filter(group -> group.getState() != State.PURGED && !Restores.isAttempt(group))
         .sorted(Comparator.comparing(GroupRecord::getName))
         .toList();
   }
@@ -225,7 +233,8 @@ public record Metadata(
 
   /** Returns the groups that have or had this name. */
   public Stream<GroupRecord> named(String name) {
-    return groups.values().stream().filter(group -> group.getName().equals(name));
+    return groups.values().stream()
+        .filter(group -> group.getName().equals(name) && !Restores.isAttempt(group));
   }
 
   /**

@@ -38,12 +38,34 @@ public final class NewGroups {
     return obstacle(GroupRecord.newBuilder().setName(name).build());
   }
 
-  /** Returns why this group can't take its name now. */
+  public long epoch() {
+    return epoch;
+  }
+
+  /** Returns why this group can't take its name now. A pending restore reserves the name. */
   public Optional<Problem> obstacle(GroupRecord group) {
+    return Restores.pending(metadata, group.getName())
+        .filter(attempt -> attempt.getId() != group.getId())
+        .map(Restores::progress)
+        .or(() -> whyUnstopped(group));
+  }
+
+  /** Returns why another group with this group's name may still run. */
+  public Optional<Problem> whyUnstopped(GroupRecord group) {
+    return whyUnstopped(group, metadata.named(group.getName()).toList());
+  }
+
+  /** Returns why another group couldn't take this live group's name even after it had stopped. */
+  public Optional<Problem> whyIrreplaceable(GroupRecord live) {
+    return whyUnstopped(
+        live, metadata.named(live.getName()).filter(other -> !other.equals(live)).toList());
+  }
+
+  private Optional<Problem> whyUnstopped(GroupRecord group, List<GroupRecord> formers) {
     String name = group.getName();
     SortedSet<String> holders = new TreeSet<>();
     SortedSet<String> unconfirmed = new TreeSet<>();
-    for (GroupRecord former : metadata.named(name).toList()) {
+    for (GroupRecord former : formers) {
       holders.addAll(former.getHoldersList());
       if (former.getId() != group.getId()) {
         unconfirmed.addAll(former.getUnconfirmedList());
@@ -85,12 +107,16 @@ public final class NewGroups {
           List<String> source = draft.hasRestoreMillis() ? places.subList(0, 1) : importer;
           Membership first =
               firstMembership(source.isEmpty() ? places : source, tag).withVersions(versions);
-          return Placement.withPlaces(
-              draft.toBuilder()
-                  .setTimeline(timeline)
-                  .setFirstMembership(Protobuf.wrap(first.encode()))
-                  .build(),
-              places);
+          GroupRecord group =
+              Placement.withPlaces(
+                  draft.toBuilder()
+                      .setTimeline(timeline)
+                      .setFirstMembership(Protobuf.wrap(first.encode()))
+                      .build(),
+                  places);
+          return Restores.isAttempt(draft)
+              ? group.toBuilder().setState(GroupRecord.State.DELETED).clearHolders().build()
+              : group;
         });
   }
 

@@ -104,6 +104,34 @@ public enum Cause {
   DELETION_PENDING("{hosts} haven't stopped the deleted group {group}"),
   HISTORY_LOST("each replica of {group} has diverged: {detail}"),
 
+  // A declared group doesn't exist.
+  GROUP_UNDECLARED("the group {group} doesn't exist, because {hosts} don't declare it"),
+  GROUP_DELETED(
+      "the group {group} is declared, but was deleted. Undelete, restore or create it, or remove its declaration"),
+  /** The deleted group's data doesn't expire meanwhile. */
+  GROUP_REDECLARED(
+      "the deleted group {group} is declared again. Call undeleteGroup for its former data, or createGroup for an empty group"),
+  IMPORT_MISSING("the group {group} doesn't exist until a host imports it"),
+
+  // Archives and restores.
+  ARCHIVE_FAILING("{host} can't archive {group}: {detail}"),
+  ARCHIVE_GAP(
+      "the archive of {group} has a gap, so moments between {detail} may not be restorable"),
+  ARCHIVE_BEHIND("the archive of {group} hasn't caught up with the group. Check its archivers"),
+  ARCHIVE_INCOMPLETE(
+      "the archive of {group} {detail}. Let the group upload them, choose an earlier moment, or accept the loss (--accept-loss)"),
+  RESTORE_BUILDING("{host} is restoring {group} from its archive"),
+  RESTORE_SWITCHING("the restore of {group} is about to end"),
+  /** The cluster has discarded what the restore had built. */
+  RESTORE_ABANDONED("the restore of {group} has failed: {detail}"),
+  REPLACEMENT_NEEDS_HOSTS("{group} can't be replaced until {hosts} answer"),
+  REPLACEMENT_UNFINALIZED(
+      "finalize the upgrade before you replace {group}, or delete the group before you restore it"),
+  KEPT_FOR_REPLACEMENT(
+      "the deleted group {group} is kept, because its replacement has never served on all its hosts. Finish the restore or import, or undelete the group"),
+  KEPT_UNARCHIVED(
+      "the deleted group {group} is kept, because its last commands may be missing from the archive. Undelete it to upload them"),
+
   // A replica.
   /** The state machine of a group that doesn't exist yet can't be opened. */
   MACHINE_FAILED("{host}: {detail}"),

@@ -102,7 +102,7 @@ final class Advice {
     boolean canChange =
         status.group("balsa.metadata").flatMap(ClusterStatus.Group::leader).isPresent();
     return switch (remedy) {
-      case WAIT -> false;
+      case WAIT, ACCEPT -> false;
       case FOREIGN -> each(foreignHosts(problems), this::replaceDirectory);
       case MOUNT -> each(hosts, this::mountOrRefill);
       case SEEDS -> each(problems, this::correctSeeds);

@@ -43,7 +43,8 @@ record Operator(Client client, int patience, Predicate<Need> isExplained) {
       site.running().forEach(host -> host.error.ifPresent(e -> advice.followError(host, e)));
       pause(step);
       ClusterStatus status = client.status();
-      List<Problem> problems = status.diagnosis();
+      List<Problem> problems =
+          status.diagnosis().stream().filter(it -> Remedy.of(it.cause()) != Remedy.ACCEPT).toList();
       List<String> failures = problems.isEmpty() ? trial.apply(status) : status.problems();
       if (failures.isEmpty()) {
         site.fleet.note(client.process, "all is well");

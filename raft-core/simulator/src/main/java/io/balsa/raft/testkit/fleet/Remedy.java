@@ -5,6 +5,8 @@ import io.balsa.raft.server.problem.Cause;
 /** What the operator does about a problem in the status, the least harmful first. {@link Advice} carries it out. */
 enum Remedy {
   WAIT,
+  /** The problem describes deleted or archived data, and needs no remedy. */
+  ACCEPT,
   FOREIGN,
   MOUNT,
   SEEDS,
@@ -45,6 +47,7 @@ enum Remedy {
       case ROLLED_BACK -> RESTART_TO_VOTE;
       case LEAVING_WITHOUT_SUCCESSOR, PLACES_ON_REMOVED_HOSTS -> FEWER_REPLICAS;
       case IMPORT_AWAITED -> FINISH_IMPORT;
+      case GROUP_DELETED, ARCHIVE_GAP, KEPT_FOR_REPLACEMENT, KEPT_UNARCHIVED -> ACCEPT;
       case GROUP_MISSING -> RESTORE;
       case RESTORE_FAILED -> DELETE_GROUP;
       case DISK_FAILING -> OTHER_DISK;

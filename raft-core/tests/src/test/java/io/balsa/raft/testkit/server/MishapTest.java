@@ -89,6 +89,13 @@ final class MishapTest {
                 ArchiverConfig.DEFAULT);
   }
 
+  private void beginRestore() {
+    var admin = servers.admin();
+    var _ =
+        CompletableFuture.runAsync(
+            () -> admin.restoreGroup("a", Instant.MAX), world.newProcess("operator")::spawn);
+  }
+
   private void assertCloses(String host) {
     var closed =
         CompletableFuture.runAsync(
@@ -139,7 +146,7 @@ final class MishapTest {
     servers.admin().deleteGroup("a");
     world.sleep(World.SECOND);
     getsHang = true;
-    servers.admin().restoreGroup("a", Instant.MAX);
+    beginRestore();
     assertThat(world.await(() -> hangingGets > 0, 10 * World.SECOND)).isTrue();
     assertCloses("n1");
 
@@ -153,7 +160,7 @@ final class MishapTest {
   void hostOpensOtherGroupsDuringALongRestore() {
     archiveAndDelete();
     getsHang = true;
-    servers.admin().restoreGroup("a", Instant.MAX);
+    beginRestore();
     assertThat(world.await(() -> hangingGets > 0, 10 * World.SECOND)).isTrue();
 
     servers.admin().createGroup("new");
@@ -165,7 +172,7 @@ final class MishapTest {
   void restoreOutlastsAFailureOfTheObjectStore() {
     archiveAndDelete();
     getsFail = true;
-    servers.admin().restoreGroup("a", Instant.MAX);
+    beginRestore();
     world.sleep(5 * World.SECOND);
     getsFail = false;
     servers.awaitReady();
@@ -225,7 +232,7 @@ final class MishapTest {
   void formerGroupReturnsAfterAFailedRestore() {
     Instant before = archiveAndDelete();
     getsFail = true;
-    servers.admin().restoreGroup("a", Instant.MAX);
+    beginRestore();
     world.sleep(5 * World.SECOND);
 
     servers.admin().deleteGroup("a");

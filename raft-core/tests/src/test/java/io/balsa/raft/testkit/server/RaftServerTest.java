@@ -507,11 +507,8 @@ final class RaftServerTest {
     Stream.of("n2", "n3").forEach(servers::start);
     servers.awaitReady();
 
-    servers.admin().restoreGroup("b", Instant.MAX);
-    world.sleep(10 * World.SECOND);
-
-    assertThat(servers.admin().status().pending())
-        .anyMatch(line -> line.contains("has another archive"));
+    assertThatThrownBy(() -> servers.admin().restoreGroup("b", Instant.MAX))
+        .hasMessageContaining("has another archive");
   }
 
   @Test
