@@ -51,6 +51,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   private final StateMachine<R> stateMachine;
   private final ResultCodec<R> codec;
   private final LeaseTimer<Long> expiry = SessionTable.newTimer();
+  private boolean sharesNode = true;
   SessionTable table = new SessionTable();
   final CurrentCommand current;
 
@@ -103,6 +104,12 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
     current.publishTo(sink);
   }
 
+  /** Leaves it to the caller to give the wrapped state machine a node, such as a guarded one. Call it before the node is created. */
+  @Internal
+  public void withholdNode() {
+    sharesNode = false;
+  }
+
   /** Returns the digests by which a {@code RaftServer} compares its replicas. */
   @Internal
   @SuppressWarnings("exports")
@@ -130,7 +137,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   public void onNodeCreated(RaftNode<?> node) {
     expiry.suspendWhile(comparisonState()::isQuarantined);
     expiry.start(node);
-    if (stateMachine instanceof RaftNode.Aware aware) {
+    if (sharesNode && stateMachine instanceof RaftNode.Aware aware) {
       aware.onNodeCreated(node);
     }
   }

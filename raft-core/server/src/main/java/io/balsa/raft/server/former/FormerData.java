@@ -29,7 +29,10 @@ public record FormerData(
     UNCOMPARED,
     /** The log of all replicas was damaged, and the groups have all its commands. The copy has only that log. */
     DAMAGED_LOG,
-    /** The log of all replicas was damaged, and a group may lack some of its commands. The copy has all data of the host. */
+    /**
+     * The log of all replicas was damaged, and a group may lack some of its commands. The copy has all data of the host. It
+     * becomes {@link #DAMAGED_LOG} if the host can prove that none does.
+     */
     DAMAGED_LOG_UNPROVEN,
     /** The reason is lost, for example because a crash has interrupted the copy. */
     UNKNOWN;

@@ -184,11 +184,32 @@ public record FormerFolders(Disk disk, Path directory) {
         returnStates(locate(copy, Part.STATE));
       }
     }
+    for (FormerFolder log : surplusLogs()) {
+      delete(log);
+    }
+  }
+
+  /** Returns all copies of {@link Reason#DAMAGED_LOG} but the latest. */
+  public List<FormerFolder> surplusLogs() throws IOException {
     List<FormerFolder> logs =
         list().stream().filter(copy -> copy.reason() == Reason.DAMAGED_LOG).toList();
-    for (int i = 0; i < logs.size() - DAMAGED_LOGS_MAX; i++) {
-      delete(logs.get(i));
+    return logs.subList(0, Math.max(0, logs.size() - DAMAGED_LOGS_MAX));
+  }
+
+  /** Deletes the snapshots and states in a copy of all groups, which are proved to have its commands. Returns its new record. */
+  public FormerFolder keepOnlyLog(FormerFolder copy) throws IOException {
+    SortedMap<Part, String> origins = new TreeMap<>(copy.origins());
+    for (Part part : List.of(Part.SNAPSHOTS, Part.STATE)) {
+      Path path = locate(copy, part);
+      if (disk.exists(path)) {
+        disk.deleteAll(path);
+        disk.force(Objects.requireNonNull(path.getParent()));
+      }
+      origins.remove(part);
     }
+    return changeReason(
+        new FormerFolder(copy.name(), copy.reason(), copy.millis(), copy.groups(), origins),
+        Reason.DAMAGED_LOG);
   }
 
   /** Moves a part into a folder, unless it is there or is missing. Returns false if it is on another volume. */

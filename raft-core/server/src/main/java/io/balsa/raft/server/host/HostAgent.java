@@ -308,7 +308,7 @@ final class HostAgent {
             && !Restores.isAttempt(group)
             && replicas.stateOf(group.getId()) instanceof ReplicaState.Closed(var committed)
             && committed.isPresent()
-        ? Proofs.withStoppedReplica(group, committed.get())
+        ? Proofs.withStoppedReplica(group, committed.get(), server.settings().self())
         : group;
   }
 
@@ -501,6 +501,7 @@ final class HostAgent {
     return isDeleted
         ? group
             .setState(State.DELETED)
+            .setDisplaced(replicas.records.isRunning(id))
             .setDeletedMillis(server.runtime().currentTimeMillis())
             .build()
         : group.build();

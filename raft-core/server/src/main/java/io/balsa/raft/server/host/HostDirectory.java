@@ -10,10 +10,13 @@ import io.balsa.raft.lifecycle.QuorumProbe;
 import io.balsa.raft.lifecycle.VersionStamp;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftException;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.former.FormerData.Reason;
+import io.balsa.raft.server.former.FormerFolder;
 import io.balsa.raft.server.former.FormerFolders;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.problem.Cause;
@@ -169,11 +172,42 @@ final class HostDirectory implements AutoCloseable, DirectoryRepair.Steps {
 
   @Override
   public void clear() throws IOException {
-    repair.clear(log(), List.of(snapshots(), states()), ReplicaFiles.mayHaveOnlyCopy(disk, root));
+    ReplicaRecords records = ReplicaRecords.read(disk, root);
+    // A quorum without this host doesn't prove that the groups have its commands. A witness has
+    // none.
+    boolean mayHaveOnlyCopy = !settings.isWitness() || records.isAnyOutvoted();
+    repair.clear(log(), List.of(snapshots(), states()), mayHaveOnlyCopy);
     new FormerFolders(disk, root).keepUnfinished(runtime.currentTimeMillis());
     adoptFormerData(); // The records of the replicas still name the groups.
+    if (records.isStored(Metadata.GROUP)
+        && !records.isAnyOutvoted()
+        && repair.cluster() != HostIdentity.NO_CLUSTER) {
+      prepareProof();
+    }
     disk.deleteAll(root.resolve(ReplicaRecords.DIRECTORY));
     disk.force(root);
+  }
+
+  /** Lets the copy of this repair free its space once the groups are seen to have its commands, if its log is readable enough. */
+  private void prepareProof() {
+    FormerFolders folders = new FormerFolders(disk, root);
+    try {
+      List<FormerFolder> copies = folders.list();
+      if (copies.stream().anyMatch(copy -> copy.reason() == Reason.UNKNOWN)) {
+        return; // The state of an interrupted copy is among those of this repair.
+      }
+      for (FormerFolder copy : copies) {
+        if (copy.reason() == Reason.DAMAGED_LOG_UNPROVEN
+            && copy.millis() == repair.lastRepairMillis()) {
+          new LogProof(folders, copy).prepare(settings.logStores());
+        }
+      }
+    } catch (IOException | RaftException e) {
+      log.warn(
+          "{}: can't tell which commands its damaged log has, so it keeps all former data: {}",
+          settings.self(),
+          e.toString());
+    }
   }
 
   /** Fails if the log belongs to another host, whose votes it may contain. */

@@ -35,7 +35,8 @@ final class Proofs {
         isRecorded(group)
             && recorded.index() <= leader.index()
             && recorded.compare(leader) != Match.DIFFERENT;
-    GroupRecord.Builder next = group.toBuilder().clearLastHistories();
+    GroupRecord.Builder next =
+        group.toBuilder().clearLastHistories().clearLastReporters().clearDisplaced();
     if (!isValid) {
       next.setHistory(leader.toRecord().setSettled(group.getSettled()).setEpoch(group.getEpoch()));
     }
@@ -50,15 +51,21 @@ final class Proofs {
   }
 
   /** Returns the record of a deleted group with the committed entries of a replica that has stopped. */
-  static GroupRecord withStoppedReplica(GroupRecord group, History committed) {
-    List<History> histories = new ArrayList<>(lastHistories(group));
-    if (committed.index() == 0 || histories.stream().anyMatch(each -> each.contains(committed))) {
+  static GroupRecord withStoppedReplica(GroupRecord group, History committed, NodeId host) {
+    if (committed.index() == 0) {
       return group;
+    }
+    GroupRecord.Builder next = group.toBuilder();
+    if (!group.getLastReportersList().contains(host.value())) {
+      next.addLastReporters(host.value());
+    }
+    List<History> histories = new ArrayList<>(lastHistories(group));
+    if (histories.stream().anyMatch(each -> each.contains(committed))) {
+      return next.build();
     }
     histories.removeIf(committed::contains);
     histories.add(committed);
-    return group.toBuilder()
-        .clearLastHistories()
+    return next.clearLastHistories()
         .addAllLastHistories(histories.stream().map(each -> each.toRecord().build()).toList())
         .build();
   }
@@ -85,12 +92,27 @@ final class Proofs {
     List<History> last = lastHistories(group);
     if (log.whole().index() == 0) {
       return Proof.WHOLE_LOG;
-    } else if (last.isEmpty() && !group.getPlacesList().equals(List.of(self.value()))) {
+    } else if (group.getDisplaced() || !hasMajorityReported(group, self)) {
       return log.committed().index() == 0 ? Proof.COMMITTED_ENTRIES : Proof.NONE;
     } else if (agrees(last, log.whole())) {
       return Proof.WHOLE_LOG;
     }
     return agrees(last, log.committed()) ? Proof.COMMITTED_ENTRIES : Proof.NONE;
+  }
+
+  /**
+   * Returns whether the known histories include one of each majority that may have continued without this replica. During a move,
+   * the places aren't the voters yet, so this replica alone never suffices.
+   */
+  private static boolean hasMajorityReported(GroupRecord group, NodeId self) {
+    List<String> reporters = group.getLastReportersList();
+    long known =
+        group.getPlacesList().stream()
+            .filter(host -> host.equals(self.value()) || reporters.contains(host))
+            .count();
+    boolean isMoving = group.getSettled() > 0 && group.getGeneration() > group.getSettled();
+    return 2 * known > group.getPlacesCount()
+        && !(isMoving && reporters.stream().allMatch(self.value()::equals));
   }
 
   /** Returns whether a group has the committed entries of a replica that is gone; empty until it has left this host, or is purged. */

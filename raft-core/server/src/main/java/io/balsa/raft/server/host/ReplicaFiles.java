@@ -4,14 +4,12 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.divergence.Finding;
-import io.balsa.raft.server.former.FormerFolders;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.stored.ReplicaRecords;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -53,30 +51,6 @@ final class ReplicaFiles {
     this.root = server.settings().directory();
     this.records = onDisk(() -> ReplicaRecords.open(disk, root));
     this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, groups));
-  }
-
-  /**
-   * Returns whether the other hosts may lack commands of this directory, although all running groups have confirmed its repair.
-   * They do if they have outvoted a replica's history, or if a recovery was replacing a replica. And no leader confirms for a group
-   * that is deleted or has lost its record.
-   */
-  static boolean mayHaveOnlyCopy(Disk disk, Path root) throws IOException {
-    ReplicaRecords records = ReplicaRecords.read(disk, root);
-    return records.isAnyOutvoted()
-        || !records.deleted().isEmpty()
-        || !new FormerFolders(disk, root).listUnfinished().isEmpty()
-        || hasUnlistedState(disk, root, records);
-  }
-
-  /** Returns whether there is data of a group that has no running record. Each replica with data has a directory for its state. */
-  private static boolean hasUnlistedState(Disk disk, Path root, ReplicaRecords records)
-      throws IOException {
-    List<String> running = records.running().keySet().stream().map(String::valueOf).toList();
-    return disk.exists(root.resolve(STATE))
-        && disk.list(root.resolve(STATE)).stream()
-            .anyMatch(name ->
-                (name.matches(ReplicaRecords.ID) || name.startsWith(FormerFolders.STATE_PREFIX))
-                    && !running.contains(name));
   }
 
   /**

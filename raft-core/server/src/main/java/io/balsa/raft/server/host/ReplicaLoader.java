@@ -144,6 +144,7 @@ final class ReplicaLoader {
     try {
       sessions = SessionStateMachine.of(machine, ResultCodec.BYTES);
       sessions.publishTo(events);
+      sessions.withholdNode();
       node = host.createGroup(id, sessions, initial);
     } catch (RuntimeException | Error e) {
       machines.close(machine);
@@ -171,6 +172,9 @@ final class ReplicaLoader {
                       files.records.of(id.value()).flatMap(ReplicaRecord::divergence),
                       files.divergenceWriter(id.value(), node.stopped()),
                       (meta, state) -> files.superseded.keepUncompared(id, name, meta, state));
+          if (machine instanceof RaftNode.Aware aware) {
+            aware.onNodeCreated(check.guardedNode());
+          }
           rehearsals.onOpen(name, node, machine.describeClass());
           node.onRemoved(() -> {}); // A move is no reason for a warning.
           observe(replica, node::addListener);

@@ -17,6 +17,7 @@ import io.balsa.raft.server.former.FormerData.Reason;
 import io.balsa.raft.server.former.FormerFolder;
 import io.balsa.raft.server.former.FormerFolder.Part;
 import io.balsa.raft.server.former.FormerFolders;
+import io.balsa.raft.server.host.LogProof.Claim;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.HistoryRecord;
 import io.balsa.raft.spi.LogStore;
@@ -163,14 +164,12 @@ final class SupersededReplicas {
   /** Lets a copy expire if its group has its history. Otherwise, the file stays, and the copy is left to the operator. */
   private void awaitProof(FormerFolder copy, GroupId group) {
     Path file = pathOf(copy).resolve(UNPROVEN_HISTORY);
-    GroupRecord record = server.metadata().state().groups().get(group.value());
     try {
       if (!disk.exists(file)) {
         return;
       }
       History committed = History.of(HistoryRecord.parseFrom(disk.read(file)));
-      Optional<Boolean> isProved =
-          Optional.ofNullable(record).flatMap(it -> groups.has(it, committed));
+      Optional<Boolean> isProved = has(group.value(), committed);
       if (isProved.equals(Optional.of(false))) {
         retain(List.of(folders.changeReason(copy, Reason.UNPROVEN)));
         return;
@@ -284,7 +283,10 @@ final class SupersededReplicas {
     for (FormerFolder copy : found) {
       copies.put(copy.name(), new Copy(copy, folders.describe(copy)));
       forgetOnceDeleted(copy);
-      if (copy.reason().awaitsOperator()) {
+      Optional<List<Claim>> claims = claimsOf(copy);
+      if (claims.isPresent()) {
+        lane.execute(() -> awaitProofOfLog(copy, claims.get(), true));
+      } else if (copy.reason().awaitsOperator()) {
         kept.add(pathOf(copy));
       } else {
         copy.group()
@@ -294,12 +296,69 @@ final class SupersededReplicas {
             });
       }
     }
+    warnOf(kept);
+  }
+
+  private void warnOf(List<Path> kept) {
     if (!kept.isEmpty()) {
       log.warn(
           "{}: a repair has kept former data in {}, which may be the only copy of some commands. Delete it with"
               + " delete-former-data if the cluster has all your data. See docs/library/former-replica.md",
           server.name(),
           kept);
+    }
+  }
+
+  private Optional<List<Claim>> claimsOf(FormerFolder copy) throws IOException {
+    return copy.reason() == Reason.DAMAGED_LOG_UNPROVEN
+        ? new LogProof(folders, copy).read()
+        : Optional.empty();
+  }
+
+  /**
+   * Frees the space of a log's repair once each group has its entries. If a group lacks only entries that weren't known to be
+   * committed, waits for the retention first. If it lacks others, leaves the copy to the operator.
+   *
+   * @param isWhole whether the groups that were checked so far have all their entries
+   */
+  private void awaitProofOfLog(FormerFolder copy, List<Claim> claims, boolean isWhole) {
+    List<Claim> open = new ArrayList<>();
+    boolean hasAll = isWhole;
+    for (Claim claim : claims) {
+      Optional<Boolean> hasCommitted = has(claim.group(), claim.committed());
+      if (hasCommitted.isEmpty()) {
+        open.add(claim);
+      } else if (!hasCommitted.get()) {
+        warnOf(List.of(pathOf(copy)));
+        return;
+      } else {
+        hasAll &= has(claim.group(), claim.whole()).orElse(false);
+      }
+    }
+    boolean isStillWhole = hasAll;
+    if (open.isEmpty()) {
+      lane.schedule(
+          isStillWhole ? Duration.ZERO : server.settings().retention(), () -> keepOnlyLog(copy));
+    } else if (copies.containsKey(copy.name())) {
+      lane.schedule(PROOF_PAUSE, () -> awaitProofOfLog(copy, open, isStillWhole));
+    }
+  }
+
+  private Optional<Boolean> has(long group, History entries) {
+    return Optional.ofNullable(server.metadata().state().groups().get(group))
+        .flatMap(record -> groups.has(record, entries));
+  }
+
+  private void keepOnlyLog(FormerFolder copy) {
+    try {
+      if (copies.containsKey(copy.name())) {
+        FormerFolder rest = folders.keepOnlyLog(copy);
+        copies.put(rest.name(), new Copy(rest, folders.describe(rest)));
+        folders.surplusLogs().forEach(surplus -> delete(surplus.name()));
+      }
+    } catch (IOException | StorageException e) {
+      log.warn("{}: can't free {}; retrying: {}", server.name(), pathOf(copy), e.toString());
+      lane.schedule(RECHECK_PAUSE, () -> keepOnlyLog(copy));
     }
   }
 

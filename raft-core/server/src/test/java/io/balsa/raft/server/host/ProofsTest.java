@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A log is written with a letter for each entry, which is its leader's nonce. An exclamation mark is the entry of a recovery. */
 final class ProofsTest {
   private static final NodeId SELF = NodeId.of("n3");
+  private static final NodeId N1 = NodeId.of("n1");
   private static final GroupRecord GROUP =
       GroupRecord.newBuilder().setSettled(2).addPlaces("n1").build();
 
@@ -106,18 +107,45 @@ final class ProofsTest {
   void replicaOfAPurgedGroup(String stopped, String own, int committed, Proof expected) {
     GroupRecord group = GROUP;
     for (String log : stopped.split(" ", -1)) {
-      group = Proofs.withStoppedReplica(group, history(log));
+      group = Proofs.withStoppedReplica(group, history(log), N1);
     }
 
     assertThat(Proofs.ofPurgedGroup(group, stored(own, committed), SELF)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "n3,             n3,       2, false, WHOLE_LOG",
+    "n3,             n3,       3, false, NONE",
+    "n3,             n3,       2, true,  NONE",
+    "n1,             n3,       2, false, NONE",
+    "n1 n2 n3,       n3,       2, false, NONE",
+    "n1 n2 n3,       n1,       2, false, WHOLE_LOG",
+    "n1 n2 n3 n4 n5, n1 n3,    2, false, NONE",
+    "n1 n2 n3 n4 n5, n1 n2 n3, 2, false, WHOLE_LOG"
+  })
+  void purgeNeedsTheReportsOfAMajorityAndAnAdministratorsDeletion(
+      String places, String reporters, long generation, boolean isDisplaced, Proof expected) {
+    GroupRecord group =
+        GroupRecord.newBuilder()
+            .setSettled(2)
+            .setGeneration(generation)
+            .setDisplaced(isDisplaced)
+            .addAllPlaces(List.of(places.split(" ", -1)))
+            .build();
+    for (String host : reporters.split(" ", -1)) {
+      group = Proofs.withStoppedReplica(group, history("aaa"), NodeId.of(host));
+    }
+
+    assertThat(Proofs.ofPurgedGroup(group, stored("aaa", 3), SELF)).isEqualTo(expected);
   }
 
   @Test
   void replicaThatHasMissedTooManyElectionsHasNoProofAndHoldsUpNoOther() {
     String longer = "aa" + "bc".repeat(Lineage.TERMS_MAX);
     GroupRecord group = Proofs.withLeadersLog(GROUP, history(longer));
-    group = Proofs.withStoppedReplica(group, history(longer));
-    group = Proofs.withStoppedReplica(group, history("aa"));
+    group = Proofs.withStoppedReplica(group, history(longer), N1);
+    group = Proofs.withStoppedReplica(group, history("aa"), SELF);
 
     assertThat(Proofs.ofLiveGroup(group, stored("aa", 2), SELF)).isEqualTo(Proof.NONE);
     assertThat(Proofs.ofPurgedGroup(group, stored("aa", 2), SELF)).isEqualTo(Proof.NONE);

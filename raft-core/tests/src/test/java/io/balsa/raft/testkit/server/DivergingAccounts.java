@@ -79,15 +79,21 @@ abstract class DivergingAccounts {
   }
 
   /** An account whose snapshot bytes and refusal messages differ on each host. */
-  class Account implements StateMachine<Bytes> {
+  class Account implements StateMachine<Bytes>, RaftNode.Aware {
     private final String host;
     private final Code code;
     private @Nullable CommandContext context;
     private long total;
+    @Nullable RaftNode<?> node;
 
     Account(String host) {
       this.host = host;
       this.code = releases.getOrDefault(host, release);
+    }
+
+    @Override
+    public void onNodeCreated(RaftNode<?> created) {
+      node = created;
     }
 
     @Override

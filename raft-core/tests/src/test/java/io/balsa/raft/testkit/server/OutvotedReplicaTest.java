@@ -14,6 +14,7 @@ import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -136,6 +137,35 @@ final class OutvotedReplicaTest extends RepairFixture {
     assertThat(new FormerFolders(servers.disk("n3").files(), Servers.DATA).list())
         .extracting(FormerFolder::reason)
         .containsExactly(Reason.UNPROVEN);
+  }
+
+  @Test
+  void logThatIsDamagedBeforeItHearsOfTheRollbackIsKeptWithAllData() throws IOException {
+    Path snapshot = Path.of(takeSnapshot("a"));
+    rollBackWhileN3IsDown();
+    damage("log/identity");
+
+    servers.start("n3");
+    servers.awaitReady();
+    world.sleep(60 * World.SECOND);
+
+    assertThat(formerFiles(Reason.DAMAGED_LOG_UNPROVEN, Part.SNAPSHOTS))
+        .contains(String.valueOf(snapshot.getFileName()));
+    assertThat(formerFiles(Reason.DAMAGED_LOG_UNPROVEN, Part.STATE)).isNotEmpty();
+  }
+
+  @Test
+  void ownReportOfADeletedGroupIsNoProof() throws IOException {
+    rollBackWhileN3IsDown();
+    refuseRecords(); // Keeps n1 and n2 from reporting their replicas.
+    servers.restart("n1");
+    servers.restart("n2");
+    servers.admin().deleteGroup("a");
+    servers.mounts = disk -> disk;
+
+    servers.start("n3");
+
+    assertKeepsForGood(1);
   }
 
   private void rollBackWhileN3IsDown() {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.raft.lifecycle.DirectoryRepair;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.server.former.FormerData;
 import io.balsa.raft.server.former.FormerData.Reason;
 import io.balsa.raft.server.former.FormerFolder.Part;
 import io.balsa.raft.testkit.world.LinkSets;
@@ -41,7 +43,34 @@ final class RepairTest extends RepairFixture {
     servers.start("n3");
 
     assertVotesAgain();
+    awaitProof();
     assertThat(formerFiles(Reason.DAMAGED_LOG, Part.LOG)).contains("identity");
+    assertThat(files("superseded/" + files("superseded").getFirst()))
+        .doesNotContain("snapshots", "state");
+  }
+
+  private void awaitProof() {
+    RaftServer n3 = servers.server("n3");
+    assertThat(
+            world.await(
+                () -> n3.formerData().getLast().reason() == Reason.DAMAGED_LOG, 10 * World.SECOND))
+        .isTrue();
+  }
+
+  @Test
+  void unreadableLogKeepsAllDataAndShowsInTheStatus() throws IOException {
+    Path snapshot = Path.of(takeSnapshot("a"));
+    damage("log/store");
+
+    servers.start("n3");
+
+    assertVotesAgain();
+    world.sleep(10 * World.SECOND);
+    assertThat(servers.server("n3").formerData())
+        .extracting(FormerData::reason)
+        .containsExactly(Reason.DAMAGED_LOG_UNPROVEN);
+    assertThat(formerFiles(Reason.DAMAGED_LOG_UNPROVEN, Part.SNAPSHOTS))
+        .contains(String.valueOf(snapshot.getFileName()));
   }
 
   @Test
@@ -52,6 +81,7 @@ final class RepairTest extends RepairFixture {
     servers.start("n3");
 
     assertVotesAgain();
+    awaitProof();
     assertThat(formerFiles(Reason.DAMAGED_LOG, Part.LOG)).isNotEmpty();
   }
 
@@ -187,8 +217,9 @@ final class RepairTest extends RepairFixture {
     servers.start("n3");
 
     assertVotesAgain();
-    assertThat(files("log/log.damaged-1")).contains("identity");
-    assertThat(files("state")).contains("lost+found").noneMatch(name -> name.contains("damaged"));
+    awaitProof();
+    assertThat(files("log/log.kept-1")).contains("identity");
+    assertThat(files("state")).contains("lost+found").noneMatch(name -> name.contains("kept"));
   }
 
   @Test

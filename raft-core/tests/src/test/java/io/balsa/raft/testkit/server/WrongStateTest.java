@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Tag;
@@ -38,6 +39,9 @@ final class WrongStateTest extends DivergingAccounts {
     var group = servers.client().group(GROUP);
     List.of(ReadMode.values()).forEach(mode -> calls.add(group.query(mode, Bytes.EMPTY)));
     Servers.FIRST.forEach(host -> calls.add(readAt(host)));
+    for (Account account : accounts.values()) {
+      calls.add(Objects.requireNonNull(account.node).query(ReadMode.LINEARIZABLE, () -> 0));
+    }
     var _ = group.events().follow(Bytes.EMPTY, state -> alarms.add("followed"), _ -> {});
     idle();
 
