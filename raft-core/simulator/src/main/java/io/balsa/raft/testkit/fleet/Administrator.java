@@ -2,6 +2,7 @@ package io.balsa.raft.testkit.fleet;
 
 import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.server.Restore;
 import io.balsa.raft.testkit.world.Link;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.SimProcess;
@@ -192,17 +193,18 @@ final class Administrator {
     if (site.groups.mayExist(name) && fleet.oneIn(2)) {
       site.groups.delete(client, name);
     }
-    switch (fleet.random.nextInt(site.hasArchive ? 5 : 3)) {
+    switch (fleet.random.nextInt(site.hasArchive ? 6 : 3)) {
       case 0 -> site.groups.undelete(client, name);
       case 1, 2 -> site.groups.create(client, name);
-      case 3 -> site.groups.restore(client, name, Instant.MAX);
-      default ->
-          site.groups.restore(
-              client,
-              name,
-              Instant.ofEpochMilli(
-                  client.process.currentTimeMillis() - fleet.random.nextInt(5_000)));
+      case 3, 4 -> site.groups.restore(client, name, anyRestore());
+      default -> site.groups.replace(client, name, anyRestore());
     }
+  }
+
+  private Restore anyRestore() {
+    long recently = client.process.currentTimeMillis() - fleet.random.nextInt(5_000);
+    Restore restore = Restore.to(fleet.oneIn(2) ? Instant.MAX : Instant.ofEpochMilli(recently));
+    return fleet.oneIn(3) ? restore.acceptingLoss() : restore;
   }
 
   /** Deletes a group and creates it again while one directory is away. That directory returns with a replica of the former group. */
@@ -255,7 +257,7 @@ final class Administrator {
     site.groups.delete(client, "x");
     site.hosts.forEach(this::addHost);
     fleet.world.sleep(World.SECOND);
-    site.groups.restore(client, "x", Instant.MAX);
+    site.groups.restore(client, "x", Restore.to(Instant.MAX));
   }
 
   private static void restart(Host host) {

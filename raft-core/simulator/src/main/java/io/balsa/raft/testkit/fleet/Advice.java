@@ -5,6 +5,7 @@ import static io.balsa.raft.model.HostIdentity.NO_CLUSTER;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.model.RaftException;
 import io.balsa.raft.server.ClusterStatus;
+import io.balsa.raft.server.Restore;
 import io.balsa.raft.server.problem.AdminException;
 import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.problem.Problem;
@@ -293,7 +294,7 @@ final class Advice {
   }
 
   private boolean restore(String group) {
-    site.groups.restore(client, group, Instant.MAX);
+    site.groups.restore(client, group, Restore.to(Instant.MAX).acceptingLoss());
     return true;
   }
 

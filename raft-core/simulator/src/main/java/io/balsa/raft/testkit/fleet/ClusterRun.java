@@ -107,7 +107,9 @@ final class ClusterRun {
       locks.useOnceMore();
     }
     var _ = settle(fleet.sites.get(1));
-    if (hasLocks && world.isEnabled("lost-grants", 0.5)) {
+    if (main.hasArchive && live.contains("x") && world.isEnabled("final-restores", 0.7)) {
+      new Restores(fleet, operatorOf(main)).check();
+    } else if (hasLocks && world.isEnabled("lost-grants", 0.5)) {
       locks.loseGrant();
     } else if (live.contains("x") && world.isEnabled("stale-survivor", 0.4)) {
       new StaleSurvivor(fleet, operatorOf(main)).check();

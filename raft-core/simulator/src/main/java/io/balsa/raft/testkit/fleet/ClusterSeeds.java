@@ -46,6 +46,9 @@ public final class ClusterSeeds extends WorldRunner {
         "NEW_COMMAND_APPLIED",
         "READY_WITHOUT_RECOVERY",
         "REFILL_ALLOWED",
-        "REPLICA_REPAIRED");
+        "REPLICA_REPAIRED",
+        "RESTORE_ADMITS_LOSS",
+        "RESTORE_COMPLETE",
+        "RESTORE_FAILED");
   }
 }

@@ -29,6 +29,7 @@ final class Copies {
   /** Copies the directories of these hosts to another site, and runs the copies. Blocks. */
   void run(List<Host> sources) {
     site.commands.addAll(original.commands);
+    site.requests.inherit(original.requests);
     site.answers.inherit(original.answers);
     site.excuses.inherit(original.excuses);
     for (Host source : original.hosts) {

@@ -2,9 +2,9 @@ package io.balsa.raft.testkit.fleet;
 
 import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.server.Restore;
 import io.balsa.raft.server.problem.AdminException;
 import io.balsa.raft.server.problem.Cause;
-import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -51,9 +51,24 @@ final class GroupCalls {
         site.damage.hasRemovedHosts || !site.damage.replaced.isEmpty();
   }
 
-  void restore(Client client, String name, Instant moment) {
+  void restore(Client client, String name, Restore restore) {
     site.damage.risk(
-        () -> call(client, "restore", name, true, admin -> admin.restoreGroup(name, moment)));
+        () -> call(client, "restore", name, true, admin -> admin.restoreGroup(name, restore)));
+  }
+
+  /** Restores a group, also if it exists. */
+  void replace(Client client, String name, Restore restore) {
+    site.damage.risk(() ->
+        call(
+            client,
+            "overwrite",
+            name,
+            true,
+            admin -> admin.restoreGroup(name, restore.replacing())));
+  }
+
+  boolean wasRestored(String name) {
+    return site.requests.has("restore " + name) || site.requests.has("overwrite " + name);
   }
 
   /** Makes a call that creates or deletes a group, and records its expected effect. Returns its failure. */
@@ -95,7 +110,8 @@ final class GroupCalls {
 
   /** Returns the times of the calls that may have deleted a group of this name. */
   Stream<Long> deletionTimes(String name) {
-    return site.requests.times("delete " + name);
+    return Stream.concat(
+        site.requests.times("delete " + name), site.requests.times("overwrite " + name));
   }
 
   long deletions(String name) {

@@ -107,7 +107,7 @@ final class Histories implements Checker {
       if (before == null || before.status().membership().voters().isEmpty()) {
         fleet.world.reached("GROUP_RESTORED");
         fleet.check(
-            site.requests.has("restore " + replica.name),
+            site.groups.wasRestored(replica.name),
             "AnnouncedLoss",
             () -> replica + " was restored without a request");
       } else {

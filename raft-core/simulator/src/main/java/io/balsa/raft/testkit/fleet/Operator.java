@@ -45,6 +45,7 @@ record Operator(Client client, int patience, Predicate<Need> isExplained) {
       ClusterStatus status = client.status();
       List<Problem> problems =
           status.diagnosis().stream().filter(it -> Remedy.of(it.cause()) != Remedy.ACCEPT).toList();
+      checkDeclaredGroups(status);
       List<String> failures = problems.isEmpty() ? trial.apply(status) : status.problems();
       if (failures.isEmpty()) {
         site.fleet.note(client.process, "all is well");
@@ -61,6 +62,22 @@ record Operator(Client client, int patience, Predicate<Need> isExplained) {
       before = problems;
     }
     throw site.fleet.world.fail(new PropertyViolation("AdviceHelps", site + ": " + finding));
+  }
+
+  /** Checks that a ready cluster lacks a declared group only if an administrator has deleted it, and the status says so. */
+  private void checkDeclaredGroups(ClusterStatus status) {
+    Site site = client.site;
+    for (String name : site.fleet.declared) {
+      boolean isNamed =
+          status.diagnosis().stream()
+              .anyMatch(problem -> problem.group().equals(Optional.of(name)));
+      site.fleet.check(
+          !status.isReady()
+              || status.group(name).isPresent()
+              || (isNamed && site.groups.deletions(name) > 0),
+          "DeclaredGroupServes",
+          () -> site + " is ready without " + name + ":\n" + status);
+    }
   }
 
   private static List<Problem> lasting(List<Problem> before, List<Problem> now) {

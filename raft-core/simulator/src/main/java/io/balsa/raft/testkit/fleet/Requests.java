@@ -17,6 +17,10 @@ final class Requests {
     this.site = site;
   }
 
+  void inherit(Requests original) {
+    requests.addAll(original.requests);
+  }
+
   /** Makes a call, which counts from now on, and until it is refused. */
   void make(String description, Runnable call) {
     Request request = new Request(description, site.fleet.world.now());

@@ -54,7 +54,7 @@ final class Site {
 
   boolean hasRepeatedBootstrap;
 
-  private final Map<String, Archive> archives = new HashMap<>();
+  private final Map<String, MemoryObjects> archives = new HashMap<>();
 
   /** Creates the machines with these numbers, which are switched off. */
   Site(Fleet fleet, String name, IntStream numbers) {
@@ -121,13 +121,16 @@ final class Site {
    */
   Archive archive(String group, long user) {
     Archive empty = new Archive(new MemoryObjects(), Optional.empty());
-    Archive own =
-        archives.computeIfAbsent(group, any -> new Archive(new MemoryObjects(), Optional.empty()));
+    Archive own = new Archive(objects(group), Optional.empty());
     try {
       return HostIdentity.areForeign(user, cluster) && own.timelineIds().isEmpty() ? empty : own;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  MemoryObjects objects(String group) {
+    return archives.computeIfAbsent(group, _ -> new MemoryObjects());
   }
 
   @Override
