@@ -5,6 +5,7 @@ import static io.balsa.raft.model.HostIdentity.NO_DIRECTORY;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.metadata.Balancer;
+import io.balsa.raft.server.metadata.Coverage;
 import io.balsa.raft.server.metadata.Declarations;
 import io.balsa.raft.server.metadata.Deletions;
 import io.balsa.raft.server.metadata.HolderRelease;
@@ -278,9 +279,20 @@ public final class Controller {
         && runtime.currentTimeMillis() - deleted.getDeletedMillis() >= age.toMillis();
   }
 
+  /** Returns whether no report shows a complete archive yet, because a host of the deleted group is uploading or silent. */
+  private boolean mayBeUnarchived(GroupRecord deleted) {
+    var end = Coverage.endOf(deleted);
+    return deleted.getHoldersCount() > 0
+        && (end.getLastCommand() > end.getArchived()
+            || (end.getHostsCount() == 0 && settings.archives().isPresent()));
+  }
+
   /** Keeps commands that the archive lacks for as long as the archive would have. */
   private boolean hasExpired(Metadata metadata, GroupRecord deleted) {
-    Cause reason = new Deletions(metadata).whyKept(deleted).orElse(null);
+    Cause reason =
+        new Deletions(metadata)
+            .whyKept(deleted)
+            .orElse(mayBeUnarchived(deleted) ? Cause.KEPT_UNARCHIVED : null);
     long now = runtime.nanoTime();
     if (reason == null) {
       Long kept = keptAt.get(deleted.getId());

@@ -271,6 +271,23 @@ final class RestoreTest {
     assertThat(servers.add("a", 0)).isEqualTo(1000);
   }
 
+  @Test
+  void unarchivedCommandsOutliveTheRetentionWhileAHostIsDown() {
+    putsFail = true;
+    servers.add("a", 7);
+    String leader = servers.admin().status().group("a").orElseThrow().leader().orElseThrow();
+    String down = FIRST.stream().filter(host -> !host.equals(leader)).findAny().orElseThrow();
+    servers.crash(down);
+    servers.admin().deleteGroup("a");
+    outwaitRetention();
+
+    servers.start(down);
+    putsFail = false;
+    world.sleep(5 * World.SECOND);
+    servers.admin().undeleteGroup("a");
+    assertThat(servers.add("a", 0)).isEqualTo(1007);
+  }
+
   /** Adds 100 in single commands while the archive fails, and lets another leader resume. Returns a moment in between. */
   private Instant writeDuringAnOutage() {
     putsFail = true;
