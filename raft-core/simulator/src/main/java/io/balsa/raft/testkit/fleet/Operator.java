@@ -1,6 +1,7 @@
 package io.balsa.raft.testkit.fleet;
 
 import io.balsa.raft.server.ClusterStatus;
+import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
 import java.util.List;
@@ -43,8 +44,7 @@ record Operator(Client client, int patience, Predicate<Need> isExplained) {
       site.running().forEach(host -> host.error.ifPresent(e -> advice.followError(host, e)));
       pause(step);
       ClusterStatus status = client.status();
-      List<Problem> problems =
-          status.diagnosis().stream().filter(it -> Remedy.of(it.cause()) != Remedy.ACCEPT).toList();
+      List<Problem> problems = status.diagnosis().stream().filter(this::needsRemedy).toList();
       checkDeclaredGroups(status);
       List<String> failures = problems.isEmpty() ? trial.apply(status) : status.problems();
       if (failures.isEmpty()) {
@@ -62,6 +62,12 @@ record Operator(Client client, int patience, Predicate<Need> isExplained) {
       before = problems;
     }
     throw site.fleet.world.fail(new PropertyViolation("AdviceHelps", site + ": " + finding));
+  }
+
+  /** If both sides of a recovery have run, the archive stays with the former one. This operator doesn't order a take-over. */
+  private boolean needsRemedy(Problem problem) {
+    return Remedy.of(problem.cause()) != Remedy.ACCEPT
+        && !(problem.cause() == Cause.ARCHIVE_FAILING && client.site.damage.maySplit);
   }
 
   /** Checks that a ready cluster lacks a declared group only if an administrator has deleted it, and the status says so. */
