@@ -158,7 +158,14 @@ public final class RaftServer implements RaftService {
 
   /** Returns the groups whose replicas on this host have stopped, lack a leader or haven't caught up, with the reasons. Doesn't block. */
   public SortedMap<String, String> unhealthyGroups() {
-    return host.unhealthyGroups();
+    SortedMap<String, String> reasons = new TreeMap<>();
+    groupProblems().forEach((group, problem) -> reasons.put(group, problem.toString()));
+    return reasons;
+  }
+
+  /** Like {@link #unhealthyGroups}, for programs that decide by the cause. */
+  public SortedMap<String, Problem> groupProblems() {
+    return host.groupProblems();
   }
 
   /** Returns the copies that this host keeps of replaced replicas, beginning with the oldest; see {@link FormerReplica}. Doesn't block. */

@@ -214,8 +214,8 @@ public final class Host implements AutoCloseable {
     return health.whyNotReady();
   }
 
-  public SortedMap<String, String> unhealthyGroups() {
-    return health.unhealthyGroups();
+  public SortedMap<String, Problem> groupProblems() {
+    return health.groupProblems();
   }
 
   public List<FormerData> formerData() {

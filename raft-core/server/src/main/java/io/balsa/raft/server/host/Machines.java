@@ -2,6 +2,7 @@ package io.balsa.raft.server.host;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.server.locks.LeaseMachine;
 import io.balsa.raft.server.metadata.Metadata;
 import io.balsa.raft.server.problem.Cause;
 import io.balsa.raft.server.problem.Problem;
@@ -69,13 +70,20 @@ final class Machines {
     int version = machine.version();
     if (settings.machines().containsKey(name)) {
       declared.put(name, HostReport.Machine.newBuilder().setVersion(version).build());
-    } else if (version != settings.factoryVersion().orElse(version)) {
+    } else if (!fitsFactory(machine)) {
       close(machine);
       throw new InvalidConfigException(
           "the state machine of %s has version %d, but its factory has %d. Pass the version to RaftServer.Builder.groups, or delete the group"
               .formatted(name, version, settings.factoryVersion().getAsInt()));
     }
     return machine;
+  }
+
+  /** The library raises the versions of its own machines, which the application's factory needn't follow. */
+  private boolean fitsFactory(StateMachine<Bytes> machine) {
+    int version = machine.version();
+    int expected = settings.factoryVersion().orElse(version);
+    return machine instanceof LeaseMachine ? version >= expected : version == expected;
   }
 
   /** Closes a state machine if it is {@link AutoCloseable}, and only logs a failure. Thread-safe. */

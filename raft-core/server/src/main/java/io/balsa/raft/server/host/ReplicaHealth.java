@@ -95,8 +95,8 @@ final class ReplicaHealth {
   }
 
   /** Returns the groups whose replicas on this host have stopped, lack a leader or haven't caught up, and the declared groups that don't exist, with the reasons. */
-  SortedMap<String, String> unhealthyGroups() {
-    SortedMap<String, String> problems = new TreeMap<>();
+  SortedMap<String, Problem> groupProblems() {
+    SortedMap<String, Problem> problems = new TreeMap<>();
     Metadata metadata = server.metadata().state();
     Set<String> live = metadata.liveNames();
     Declarations declarations = new Declarations(metadata);
@@ -106,10 +106,10 @@ final class ReplicaHealth {
             server.settings().imported().contains(name)
                 ? declarations.whyUnimported(name)
                 : declarations.whyAbsent(name);
-        problems.put(name, absence.toString());
+        problems.put(name, absence);
       }
     }
-    unhealthy(metadata).forEach(group -> problems.put(group.getName(), describe(group).toString()));
+    unhealthy(metadata).forEach(group -> problems.put(group.getName(), describe(group)));
     return problems;
   }
 

@@ -7,6 +7,9 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.server.rpc.AdminAnswer;
 import io.balsa.raft.server.rpc.Obstacles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -18,6 +21,13 @@ final class ProblemTest {
   void eachSentenceHasOnlyKnownPlaceholders() {
     assertThat(Cause.values())
         .allSatisfy(cause -> assertThat(Problem.of(cause).toString()).doesNotContain("{"));
+  }
+
+  @Test
+  void guideListsEachCause() throws IOException {
+    String guide = Files.readString(Path.of("../../docs/library/troubleshooting.md"));
+
+    assertThat(Cause.values()).filteredOn(cause -> !guide.contains("`" + cause + "`")).isEmpty();
   }
 
   @Test

@@ -6,6 +6,8 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.RaftException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.server.problem.Cause;
+import io.balsa.raft.server.problem.Problem;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.world.SimDisk;
 import io.balsa.raft.testkit.world.SimEndpoints;
@@ -47,7 +49,7 @@ final class ApplicationHost extends Machine {
   }
 
   void supervise() {
-    server().ifPresent(running -> running.unhealthyGroups().values().forEach(this::checkHealth));
+    server().ifPresent(running -> running.groupProblems().values().forEach(this::checkHealth));
     if (isDueToStart()) {
       states.closeMachines();
       SimProcess process = newProcess();
@@ -60,8 +62,10 @@ final class ApplicationHost extends Machine {
    * Fails the run if the host's health reports a divergence. Without Logback, the run doesn't see the logs, and a restart with
    * other code could hide the divergence.
    */
-  private void checkHealth(String problem) {
-    center.check(!problem.contains("has diverged"), "ReplicasRun", () -> this + ": " + problem);
+  private void checkHealth(Problem problem) {
+    boolean hasDiverged =
+        problem.cause() == Cause.REPLICA_DIVERGED || problem.cause() == Cause.HISTORY_LOST;
+    center.check(!hasDiverged, "ReplicasRun", () -> this + ": " + problem);
   }
 
   private void start(SimProcess process) {

@@ -43,6 +43,16 @@ final class JobLeasesTest {
   }
 
   @Test
+  void factoryWithoutAVersionHostsJobLeases() {
+    cluster.install(
+        server -> server.groups((_, directory) -> JobLeases.hosting().apply(directory)), "a");
+    cluster.server("a").admin().createGroup("jobs");
+
+    assertThat(acquire("job", "first")).isTrue();
+    assertThat(acquire("job", "second")).isFalse();
+  }
+
+  @Test
   void recoveredGroupOutwaitsTheLeasesThatItHasLost() {
     cluster.install(JobLeasesTest::declare, "a", "b", "c");
     cluster.network.isolate(NodeId.of("a"));
