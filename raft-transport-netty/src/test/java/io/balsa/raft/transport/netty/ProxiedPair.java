@@ -60,7 +60,8 @@ final class ProxiedPair implements AutoCloseable {
             .bind(new InetSocketAddress("127.0.0.1", 0))
             .livenessTimeout(timeout)
             .compression(compression);
-    tls.ifPresent(builder::tls);
+    // Both nodes have the same certificate.
+    tls.ifPresent(shared -> builder.tls(shared).peerIdentity(PeerIdentity.any()));
     NettyTransport transport = builder.build();
     transport.start(inbound);
     return transport;
