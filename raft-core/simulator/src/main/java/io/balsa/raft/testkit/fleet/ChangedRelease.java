@@ -119,7 +119,8 @@ final class ChangedRelease {
   }
 
   /** Runs the whole episode. Blocks. */
-  void check(Client operator, List<Host> hosts) {
+  void check(Client operator, List<Host> hosts, int release) {
+    finishRollout(operator, hosts, release);
     changesResults = fleet.oneIn(2);
     operator.attempt("create " + NAME, admin -> admin.createGroup(NAME));
     requireServing(operator, hosts);
@@ -157,6 +158,17 @@ final class ChangedRelease {
     isRepairing = false;
   }
 
+  /** After a finalization, a host that has missed the upgrade rightly refuses the replica of a new group. */
+  private void finishRollout(Client operator, List<Host> hosts, int release) {
+    for (Host host : hosts) {
+      if (host.version < release) {
+        host.version = release;
+        host.restart();
+        requireReady(operator, hosts);
+      }
+    }
+  }
+
   private void accept(Client operator, boolean isLost) {
     isRepairing = true;
     isAccepted = isLost;
@@ -185,7 +197,7 @@ final class ChangedRelease {
     }
   }
 
-  private void requireServing(Client operator, List<Host> hosts) {
+  private void requireReady(Client operator, List<Host> hosts) {
     fleet.await(
         () -> hosts.stream().allMatch(host -> host.whyNotReady().isEmpty()),
         PATIENCE,
@@ -193,6 +205,10 @@ final class ChangedRelease {
         () -> hosts.stream().flatMap(host -> host.whyNotReady().stream()).toList().toString());
     var failure = operator.attempt("await", admin -> admin.awaitReady(Duration.ofNanos(PATIENCE)));
     fleet.check(failure.isEmpty(), "WayBack", failure::toString);
+  }
+
+  private void requireServing(Client operator, List<Host> hosts) {
+    requireReady(operator, hosts);
     awaitAnswer(operator.raft.group(NAME).query(ReadMode.LINEARIZABLE, Bytes.EMPTY));
     running().forEach(machine -> requireRight(machine.mistakes, machine.host + " has kept"));
   }

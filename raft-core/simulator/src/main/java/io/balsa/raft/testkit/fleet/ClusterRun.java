@@ -210,7 +210,7 @@ final class ClusterRun {
     if (world.isEnabled("failed-group", 0.15) && site.release == 1 && site == fleet.sites.get(0)) {
       new FailedGroup(fleet, operator, present).check();
     } else if (world.isEnabled("changed-release", 0.25) && site == fleet.sites.get(0)) {
-      fleet.changedRelease.check(operator, present);
+      fleet.changedRelease.check(operator, present, site.release);
     }
     return live;
   }
