@@ -216,7 +216,7 @@ public final class ReplicaRecords {
       apply(() -> {
         if (disk.exists(path(group))) {
           after.overwrite(disk, path(group));
-        } else { // Somebody has deleted it.
+        } else { // The file was deleted.
           after.create(disk, path(group));
           disk.force(directory);
         }

@@ -79,7 +79,7 @@ final class Holdings {
         }
       }
     } catch (StorageException _) {
-      // Nobody can read a damaged log.
+      // A damaged log is unreadable.
     }
   }
 

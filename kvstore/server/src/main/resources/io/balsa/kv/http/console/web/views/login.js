@@ -16,7 +16,7 @@ async function submit(event, form) {
   update();
 }
 
-/** Nobody can log in once authentication is off, and nobody has to. */
+/** Once authentication is off, a login is neither possible nor needed. */
 async function leaveIfOpen(signal) {
   const { enabled } = await call('auth/status', {}, signal);
   if (!enabled) {
