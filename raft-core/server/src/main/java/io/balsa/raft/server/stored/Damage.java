@@ -13,12 +13,19 @@ public record Damage(Kind kind, String text) {
     /** Its files or its state are wrong. */
     CORRUPT,
     /** A majority continues without some of its commands. */
-    OUTVOTED
+    OUTVOTED,
+    /** Its disk has returned to an earlier state, and lacks entries that it has acknowledged. */
+    ROLLED_BACK
   }
 
   public static Damage of(DataCorruptionException found, String text) {
-    return new Damage(
-        found instanceof DataCorruptionException.Outvoted ? Kind.OUTVOTED : Kind.CORRUPT, text);
+    Kind kind =
+        switch (found) {
+          case DataCorruptionException.Outvoted _ -> Kind.OUTVOTED;
+          case DataCorruptionException.RolledBack _ -> Kind.ROLLED_BACK;
+          default -> Kind.CORRUPT;
+        };
+    return new Damage(kind, text);
   }
 
   public static Damage of(DataCorruptionException found) {

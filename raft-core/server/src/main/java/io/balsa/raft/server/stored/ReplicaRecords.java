@@ -192,9 +192,11 @@ public final class ReplicaRecords {
       String message =
           "%s. To accept its state, create the empty file %s and restart the host"
               .formatted(damage.text(), path(group) + ACCEPT);
-      throw damage.isOutvoted()
-          ? new DataCorruptionException.Outvoted(message)
-          : new DataCorruptionException(message);
+      throw switch (damage.kind()) {
+        case CORRUPT -> new DataCorruptionException(message);
+        case OUTVOTED -> new DataCorruptionException.Outvoted(message);
+        case ROLLED_BACK -> new DataCorruptionException.RolledBack(message);
+      };
     }
   }
 

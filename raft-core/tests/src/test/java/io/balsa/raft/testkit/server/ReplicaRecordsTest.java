@@ -39,6 +39,15 @@ final class ReplicaRecordsTest {
   }
 
   @Test
+  void rollbackKeepsItsKindAcrossARestart() throws IOException {
+    open(disk).markDamaged(7, Damage.of(new DataCorruptionException.RolledBack("ends at 15")));
+
+    assertThatThrownBy(() -> open(disk).requireUndamaged(7))
+        .isInstanceOf(DataCorruptionException.RolledBack.class)
+        .hasMessageStartingWith("ends at 15");
+  }
+
+  @Test
   void recordChangesOnAFullDisk() throws IOException {
     ReplicaRecords records =
         ReplicaRecords.read(
